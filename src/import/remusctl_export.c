@@ -29,12 +29,9 @@ static enum ctl_exit ask_node(struct node_group *g, struct node_member *m, struc
 
 	*n = (struct export_node){
 		.name = m->node.name,
-		.ticket.generation = (uint64_t)show_num(r, "generation"),
-		.ticket.state = (enum ticket_state)((unsigned int)show_num(r, "ticket") % 3),
 		.unwritten = json_is_true(json_object_get(r, "unwritten")),
 		.disks.condition = DISKS_NEW,
 	};
-	snprintf(n->ticket.holder, sizeof(n->ticket.holder), "%s", show_str(r, "holder"));
 	if (x == CTL_DONE && json_object_get(r, "disks") != NULL &&
 	    disk_summary_from_hex(show_str(r, "disks"), &n->disks) < 0) {
 		set_err(err, err_bytes, -EBADMSG, "%s sent an invalid summary of its disks",
@@ -68,17 +65,20 @@ static enum ctl_exit check_nodes(struct node_group *g, const struct vm_config *c
 				 size_t err_bytes)
 {
 	struct cluster cluster;
+	struct last_holder last;
 	struct export_node node[NODE_GROUP_MAX];
 	enum ctl_exit x = CTL_DONE;
 
 	if (cluster_open_vm(&cluster, c->name, err, err_bytes) < 0 ||
 	    ctl_check_stopped(g, &cluster, err, err_bytes) < 0)
 		x = CTL_REFUSED;
-	cluster_close(&cluster);
 	for (unsigned int i = 0; x == CTL_DONE && i < g->members; i++)
 		x = ask_node(g, &g->member[i], &node[i], err, err_bytes);
-	if (x == CTL_DONE &&
-	    export_choose(c, node, g->members, &node[g->self - g->member], err, err_bytes) < 0)
+	if (x == CTL_DONE && ctl_find_last(g, &cluster, &last, err, err_bytes) < 0)
+		x = CTL_REFUSED;
+	cluster_close(&cluster);
+	if (x == CTL_DONE && export_choose(c, node, g->members, &node[g->self - g->member], &last,
+					   err, err_bytes) < 0)
 		x = CTL_REFUSED;
 	return x;
 }

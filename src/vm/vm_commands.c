@@ -609,6 +609,7 @@ void vm_command(void *ctx, struct ipc_request *req, const char *cmd,
 		{ "config", cmd_config },     { "witnesses", vm_witnesses },
 		{ "resize", vm_resize }, { "disks", vm_stored_command },
 		{ "source", vm_source_name }, { "release", vm_source_release },
+		{ "older", vm_older_command },
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(commands); i++)

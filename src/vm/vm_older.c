@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "config_value.h"
 #include "durable_file.h"
 #include "env_calls.h"
 #include "job.h"
@@ -98,13 +99,15 @@ static void store(struct vm *vm)
 {
 	struct vm_older *o = &vm->source.older;
 	struct older_file *f = o->file;
+	char lineage[LINEAGE_NOTE_BYTES];
 
 	if (o->stored || f->job.runs)
 		return;
 	o->stored = true;
 	f->text[0] = '\0';
 	if (o->noted)
-		lineage_note(&o->lineage, f->text);
+		snprintf(f->text, sizeof(f->text), "%s%s%s", lineage_note(&o->lineage, lineage),
+			 o->than, o->than[0] != '\0' ? "\n" : "");
 	job_run(&f->job, write_note, on_written, f);
 }
 
@@ -178,6 +181,48 @@ static bool has_link(const struct vm *vm)
 
 	standby_status(vm->standby, &st);
 	return st.link_up;
+}
+
+/* True: the file has the note. */
+static bool note_older_than(struct vm *vm, const char *node)
+{
+	struct vm_older *o = &vm->source.older;
+	const char *than = vm->env.cfg->nodes > 2 ? node : "";
+
+	if (!vm_older_is(vm) || !o->loaded || strcmp(o->than, than) != 0) {
+		o->lineage = disks_summary(vm->env.disks)->lineage;
+		o->epoch = 0;
+		snprintf(o->than, sizeof(o->than), "%s", than);
+		o->loaded = o->noted = true;
+		o->stored = false;
+	}
+	store(vm);
+	return o->stored && !o->file->job.runs;
+}
+
+void vm_older_command(struct vm *vm, struct ipc_request *req, const json_t *args)
+{
+	const char *than = json_string_value(json_object_get(args, "than"));
+	const struct disk_summary *ours = vm->env.disks != NULL ? disks_summary(vm->env.disks) :
+								  NULL;
+	const bool has_standby = vm_is_backup(vm) && vm->standby != NULL;
+	bool is_done;
+
+	if (than == NULL || (than[0] != '\0' && !vm_name_ok(than))) {
+		ipc_reply_error(req, "'than' must be the name of a node");
+		return;
+	}
+	if (has_standby && has_link(vm) && strcmp(than, env_peer(&vm->env)->name) == 0) {
+		is_done = true; /* the guest has booted there already */
+	} else if (vm_source_runs(vm) || vm_is_starting(vm) || vm->kept != NULL ||
+		   (has_standby && (has_link(vm) || standby_epoch(vm->standby) != 0))) {
+		ipc_reply_error(req, "it has the guest, or a replica of it");
+		return;
+	} else {
+		is_done = ours != NULL && (than[0] == '\0' || ours->lineage.family == 0 ||
+					   note_older_than(vm, than));
+	}
+	ipc_reply_ok(req, json_pack("{s:b}", "done", is_done));
 }
 
 /* The ticket says that this node protects the peer's guest.  But that guest has ended, and has left

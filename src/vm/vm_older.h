@@ -11,9 +11,12 @@
 #ifndef REMUS_VM_OLDER_H
 #define REMUS_VM_OLDER_H
 
+#include <jansson.h>
+
 #include "lineage.h"
 #include "vm_config.h"
 
+struct ipc_request;
 struct vm;
 
 struct vm_older {
@@ -33,6 +36,9 @@ void vm_older_free(struct vm *vm);
 
 /* The primary has writes that may not reach this node. */
 void vm_older_note(void *vm);
+/* The request "older": the disks of the node "than" have become the source.  With "" nothing is noted.
+ * The caller repeats the request until the reply has "done". */
+void vm_older_command(struct vm *vm, struct ipc_request *req, const json_t *args);
 /* The peer's summary has come. */
 void vm_older_compare(struct vm *vm);
 /* The store has reported its status.  True: the checkpoint here was outdated, and the standby is

@@ -81,13 +81,16 @@ static void text_stays_text(void **state)
 	gives("kernel", "/b\xfcro", "write it in UTF-8");
 }
 
+static struct last_holder last;
+
 /* Export on the first of two nodes.  `wanted` "": it is allowed. */
 static void decides(bool shared, const struct export_node node[2], const char *wanted)
 {
 	const struct vm_config c = { .stored = 1, .shared = shared };
 	char err[512] = "";
 
-	assert_int_equal(export_choose(&c, node, 2, node, err, sizeof(err)) == 0, *wanted == '\0');
+	assert_int_equal(export_choose(&c, node, 2, node, &last, err, sizeof(err)) == 0,
+			 *wanted == '\0');
 	has(err, wanted);
 }
 
@@ -100,9 +103,11 @@ static void only_the_newest_disks_are_exported(void **state)
 	n[0].disks.lineage.flags = LINEAGE_PAIRED;
 	n[1].disks = n[0].disks;
 	decides(false, n, "");
-	n[0].ticket = n[1].ticket = (struct ticket){ 1, TICKET_PROTECTED, "b", "a", { "" }, false };
-	decides(false, n, "on b are newer");
-	n[0].ticket = (struct ticket){ 0 };
+	last = (struct last_holder){ .generation = 1, .holder = "a", .backup = "c", .rival = "c" };
+	decides(false, n, "may have run since on c");
+	last = (struct last_holder){ .generation = 1, .holder = "c" };
+	decides(false, n, "ran last on c");
+	last = (struct last_holder){ .generation = 1, .holder = "b", .backup = "a" };
 	decides(false, n, "on b are newer");
 	decides(true, n, "");
 	n[1].unwritten = true;

@@ -28,6 +28,17 @@ begin "after a boot and a shutdown"
 idle a
 boots a
 down a
+if command -v cibadmin >/dev/null; then
+	echo '<cib><configuration><crm_config/><nodes/><resources><primitive id="other" class="ocf" provider="remus"
+		type="vm"><instance_attributes id="i"><nvpair id="c" name="config" value="/etc/remus/vm1.conf"/>
+		</instance_attributes><meta_attributes id="m"><nvpair id="t" name="target-role" value="Stopped"/>
+		</meta_attributes></primitive></resources><constraints/></configuration><status/></cib>' |
+		sed '1s/<cib>/<cib validate-with="pacemaker-3.0" epoch="1" num_updates="0" admin_epoch="0">/' >"$dir/cib.xml"
+	CIB_file=$dir/cib.xml refuses "resource other is the VM of /etc/remus/vm1.conf" a remove
+	grep -q 'id="other"' "$dir/cib.xml" || fail "the resource of another VM is gone"
+else
+	echo "skipped another VM of that name in the cluster: Pacemaker is not installed"
+fi
 out=$(admin a remove vm1 2>&1) || fail "$out"
 [[ $out == *"Left on b: $dir/b/disk (disk)"*"ran last on a"* ]] || fail "$out"
 has a 0x51 || fail "a write is lost"

@@ -103,6 +103,7 @@ UNIT_TESTS = \
 	tests/unit/guest/test_rpc \
 	tests/unit/cluster/test_decide \
 	tests/unit/ctl/test_disk_match \
+	tests/unit/ctl/test_last_holder \
 	tests/unit/ctl/test_capacity \
 	tests/unit/ctl/test_doctor_judge \
 	tests/unit/ctl/test_estimate_model \
@@ -506,6 +507,10 @@ tests_unit_ctl_test_remusctl_check_LDADD = $(UNIT_LIBS)
 
 tests_unit_ctl_test_disk_match_SOURCES = tests/unit/ctl/test_disk_match.c src/ctl/disks/disk_match.c
 tests_unit_ctl_test_disk_match_LDADD = $(UNIT_LIBS)
+
+tests_unit_ctl_test_last_holder_SOURCES = tests/unit/ctl/test_last_holder.c \
+	src/ctl/disks/last_holder_judge.c
+tests_unit_ctl_test_last_holder_LDADD = $(UNIT_LIBS)
 
 tests_unit_ctl_test_capacity_SOURCES = tests/unit/ctl/test_capacity.c \
 	src/ctl/doctor/capacity.c src/ctl/doctor/doctor_judge.c

@@ -10,8 +10,8 @@
 
 #include <errno.h>
 
+#include "last_holder.h"
 #include "node_remove.h"
-#include "ticket.h"
 #include "util.h"
 #include "witness_calls.h"
 #include "witness_cluster.h"
@@ -22,8 +22,8 @@ struct removal {
 	const struct ctl *ctl;
 	struct node_group *group;
 	struct cluster cluster;
-	json_t *left;	      /* [{"node", "path", "what"}] */
-	struct ticket newest; /* its holder ran the guest last; "": the tickets do not tell */
+	json_t *left; /* [{"node", "path", "what"}] */
+	struct last_holder last;
 };
 
 int ctl_check_stopped(struct node_group *g, struct cluster *c, char *err, size_t err_bytes)
@@ -32,6 +32,8 @@ int ctl_check_stopped(struct node_group *g, struct cluster *c, char *err, size_t
 	const struct node_member *primary = node_group_primary(g);
 	bool busy = *resource != '\0' && !cib_is_disabled(cluster_cib(c), resource);
 
+	if (ctl_check_resource(g->ctl, c, err, err_bytes) < 0)
+		return -EXDEV;
 	if (primary != NULL && node_remove_obstacle(primary->status, false) == NULL)
 		primary = NULL; /* its guest has powered itself off, or crashed */
 	for (const struct node_member *m = g->member; m < g->member + g->members; m++) {
@@ -86,19 +88,18 @@ static enum ctl_exit step(struct removal *r, struct node_member *m, const char *
 	return x;
 }
 
-/* A node also has tickets that it has only heard of, or has given away.  "none" is of the node that has
- * ended the guest. */
-static void note_ticket(struct removal *r, struct ticket *t, const char *node, const json_t *reply)
+int ctl_find_last(struct node_group *g, struct cluster *c, struct last_holder *last, char *err,
+		  size_t err_bytes)
 {
-	*t = (struct ticket){ .generation = (uint64_t)show_num(reply, "generation"),
-			      .state = (enum ticket_state)((unsigned)show_num(reply, "ticket") %
-							   3) };
-	snprintf(t->holder, sizeof(t->holder), "%s",
-		 t->state == TICKET_NONE ? node : show_str(reply, "holder"));
-	if (ticket_cmp(t, &r->newest) > 0)
-		r->newest = *t;
-	else if (ticket_cmp(t, &r->newest) == 0 && strcmp(t->holder, r->newest.holder) != 0)
-		r->newest.holder[0] = '\0';
+	const struct vm_config *cfg = g->self->conf.cfg;
+	struct last_inquiry q = {};
+	int rc = 0;
+
+	if (cfg != nullptr)
+		rc = last_holder_find(&q, g->ctl, cfg, g, c->resource[0] != '\0' ? c : nullptr, err,
+				      err_bytes);
+	*last = q.last;
+	return rc;
 }
 
 /* The journal of a node of the newest ticket may hold writes that clients saw confirmed. */
@@ -107,22 +108,21 @@ static enum ctl_exit stop_all(struct removal *r, char *err, size_t err_bytes)
 	const struct node_member *unwritten = NULL;
 	struct node_group *g = r->group;
 	const unsigned int members = g->members;
-	struct ticket ticket[NODE_GROUP_MAX];
 	bool is_ahead[NODE_GROUP_MAX];
 
 	for (unsigned int i = 0; i < members; i++) {
 		json_t *reply = NULL;
 		enum ctl_exit x = step(r, &g->member[i], "stop", &reply, err, err_bytes);
 
-		note_ticket(r, &ticket[i], g->member[i].node.name, reply);
 		is_ahead[i] = json_is_true(json_object_get(reply, "unwritten"));
 		json_decref(reply);
 		if (x != CTL_DONE)
 			return x;
 	}
+	if (ctl_find_last(g, &r->cluster, &r->last, err, err_bytes) < 0)
+		ctl_warn("%s", err); /* the ticket is about to go anyway */
 	for (unsigned int i = 0; i < members; i++)
-		if (is_ahead[i] && (ticket_cmp(&ticket[i], &r->newest) == 0 ||
-				    strcmp(g->member[i].node.name, r->newest.holder) == 0))
+		if (is_ahead[i] && last_holder_includes(&r->last, g->member[i].node.name))
 			unwritten = &g->member[i];
 	if (unwritten == NULL)
 		return CTL_DONE;
@@ -170,7 +170,9 @@ static void tell_witnesses(struct removal *r)
 static void print_result(const struct removal *r)
 {
 	const char *resource = r->cluster.resource;
-	const char *ran_last = r->newest.holder[0] != '\0' ? r->newest.holder : NULL;
+	const bool is_known = r->last.holder[0] != '\0' && !r->last.is_tied &&
+			      r->last.rival[0] == '\0' && r->last.unasked[0] == '\0';
+	const char *ran_last = is_known ? r->last.holder : NULL;
 	json_t *j = json_pack("{s:b, s:s, s:s, s:s?, s:O}", "ok", 1, "vm", r->ctl->vm, "resource",
 			      resource, "ran_last", ran_last, "left", r->left);
 	json_t *file;
@@ -190,6 +192,9 @@ static void print_result(const struct removal *r)
 		       show_str(file, "what"));
 	if (ran_last != NULL && json_array_size(r->left) > 0)
 		printf("The guest ran last on %s, so the disks there are the newest.\n", ran_last);
+	else if (r->last.rival[0] != '\0')
+		printf("The guest may have run on %s since, so the disks there may be the newest.\n",
+		       r->last.rival);
 	if (r->group->absent > 0)
 		printf("When %s is back, run 'remusctl remove %s' there, with all other nodes in "
 		       "--without.\n",

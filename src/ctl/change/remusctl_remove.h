@@ -10,4 +10,10 @@
  * line. */
 int ctl_check_stopped(struct node_group *g, struct cluster *c, char *err, size_t err_bytes);
 
+struct last_holder;
+
+/* last_holder_find() for a VM that ctl_check_stopped() has passed. */
+[[nodiscard]] int ctl_find_last(struct node_group *g, struct cluster *c, struct last_holder *last,
+				char *err, size_t err_bytes);
+
 #endif

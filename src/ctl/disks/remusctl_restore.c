@@ -68,34 +68,77 @@ static int name_source(const struct vm_config *cfg, char *err, size_t err_bytes)
 	return own_store_close(&o, rc == 0 ? store_rest(o.s) : rc, err, err_bytes);
 }
 
-enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes)
+static enum ctl_exit name_without_remusd(struct restore *r)
 {
-	struct vm_config *cfg = NULL;
-	enum ctl_exit x = ctl_action(ctl, err, err_bytes);
-	struct node_look look = { 0 };
-	json_t *notes;
-	int lock;
+	const int lock = own_store_lock(r->cfg, ERR(r));
+	int rc;
 
-	if (x != CTL_NO_ANSWER)
-		return x;
-	notes = json_array();
-	x = load(ctl, NULL, &cfg, err, err_bytes);
-	if (x == CTL_DONE && (disks_check_applied(ctl, cfg, &look, err, err_bytes) < 0 ||
-			      source_check_node(ctl, cfg, &look, notes, err, err_bytes) < 0))
+	if (lock < 0)
+		return CTL_REFUSED;
+	rc = name_source(r->cfg, ERR(r));
+	close(lock);
+	return rc < 0 ? CTL_REFUSED : CTL_DONE;
+}
+
+static enum ctl_exit name_by_remusd(struct restore *r)
+{
+	json_t *reply = nullptr;
+	const enum ctl_exit x =
+		ctl_request(r->ctl, json_pack("{s:s}", "cmd", "source"), &reply, ERR(r));
+
+	json_decref(reply);
+	return x;
+}
+
+/* `status` is that of the remusd here, which has no guest; or NULL. */
+static enum ctl_exit name_stopped(struct restore *r, const json_t *status)
+{
+	struct node_look look = { 0 };
+	enum ctl_exit x =
+		load(r->ctl, r->has_remusd ? show_str(status, "node") : NULL, &r->cfg, ERR(r));
+
+	if (x == CTL_DONE && !r->has_remusd &&
+	    disks_check_applied(r->ctl, r->cfg, &look, ERR(r)) < 0)
+		x = CTL_REFUSED;
+	if (x == CTL_DONE && source_check_node(r, &look, show_str(status, "peer")) < 0)
 		x = CTL_REFUSED;
 	node_group_close(look.group);
-	lock = x == CTL_DONE ? own_store_lock(cfg, err, err_bytes) : -1;
-	if (x == CTL_DONE && (lock < 0 || name_source(cfg, err, err_bytes) < 0))
-		x = CTL_REFUSED;
-	if (lock >= 0)
-		close(lock);
-	if (x == CTL_DONE) {
-		restore_tell_others(ctl, cfg, notes);
-		print_notes(notes);
-		print_done(ctl);
-	}
-	json_decref(notes);
-	vm_config_free(cfg);
+	if (x != CTL_DONE)
+		return x;
+	if (r->has_remusd)
+		x = name_by_remusd(r);
+	else
+		x = name_without_remusd(r);
+	if (x != CTL_DONE)
+		return x;
+	if (order_record(r) < 0)
+		return CTL_OUTCOME_UNKNOWN;
+	print_done(r->ctl);
+	return CTL_DONE;
+}
+
+/* remusd decides alone if its guest runs, since it has the ticket then.  It also refuses by itself as
+ * the backup of a guest, and for disks that cannot be a source. */
+static bool is_up_to_remusd(const json_t *status)
+{
+	const struct status_view v = status_view(status);
+
+	return v.runs_guest || v.link_up || v.disks == SEEN_NO_DISKS || v.shared > SEEN_NOT_SHARED;
+}
+
+enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	struct restore r = { .ctl = ctl, .err = err, .err_bytes = err_bytes };
+	json_t *status = nullptr;
+	enum ctl_exit x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &status, ERR(&r));
+
+	r.has_remusd = x == CTL_DONE;
+	if (r.has_remusd && (is_up_to_remusd(status) || !order_reaches_nodes(ctl)))
+		x = ctl_action(ctl, ERR(&r));
+	else if (r.has_remusd || x == CTL_NO_ANSWER)
+		x = name_stopped(&r, status);
+	json_decref(status);
+	restore_free(&r);
 	return x;
 }
 

@@ -2,17 +2,26 @@
 /*
  * restore.h - what the parts of `remusctl restore` share.
  *
- *	what is the input? ─▶ will this node boot? ─▶ which data onto which disk? ─▶ write
- *	restore_input.c	      restore_node.c	      restore_plan.c		     restore_write.c
+ *	what is the input? ─▶ will this node boot? ─▶ which data onto which disk? ─▶ write ─▶ record
+ *	restore_input.c	      restore_node.c	      restore_plan.c	     restore_write.c, restore_record.c
  *
- * Nothing changes before the last step.  An int is 0, or -errno with a line.
+ * Nothing changes before the write.  An int is 0, or -errno with a line.
  */
 #ifndef REMUS_RESTORE_H
 #define REMUS_RESTORE_H
 
 #include "archive.h"
 #include "disk_match.h"
+#include "last_holder.h"
 #include "remusctl_images.h"
+
+/* What order_check() has planned for order_record(). */
+struct disks_order {
+	bool takes_ticket; /* in a generation after `above` */
+	uint64_t above;
+	bool by_minority; /* the witnesses that are left may decide it */
+	bool in_cluster;
+};
 
 struct restore {
 	const struct ctl *ctl;
@@ -25,6 +34,7 @@ struct restore {
 	struct remote *remote;		 /* `elsewhere`, which does the rest; NULL: this one does */
 	json_t *plan;			 /* {"from", "to"} for each disk; either may be null */
 	json_t *notes;			 /* lines for the administrator */
+	struct disks_order order;
 	char *err;
 	size_t err_bytes;
 };
@@ -74,11 +84,10 @@ int restore_input_list(struct restore *r, const char *dir, struct saved_disks *s
 struct node_call;
 struct node_look;
 
-/* Refuses unless the guest is down, and its next boot can be from this node's disks. */
+/* Refuses unless the guest is down, and its next boot can be from this node's disks.  Sets r->order. */
 int restore_check_node(struct restore *r, struct node_look *look);
-/* Refuses if these disks, named as the source while no remusd runs here, would not be looked at. */
-int source_check_node(const struct ctl *ctl, struct vm_config *cfg, struct node_look *look,
-		      json_t *notes, char *err, size_t err_bytes);
+/* The same for the command source.  `peer` is that of the remusd here, or "". */
+int source_check_node(struct restore *r, struct node_look *look, const char *peer);
 
 struct disks_rest {
 	uint64_t generation;		 /* of the newest ticket */
@@ -91,18 +100,27 @@ int disks_rest_here(const struct ctl *ctl, struct vm_config *cfg, struct node_lo
 		    struct disks_rest *found, char *why, size_t why_bytes);
 /* Refuses if the cluster has the VM that this node lacks. */
 int restore_check_new(struct restore *r);
-/* "generation", "ticket" and "holder" of this node's stored ticket. */
-int node_op_ticket(struct node_call *c);
 
 /* ---- restore_peer.c ---- */
 
 /* For a restore of only some disks of a pair.  Refuses if the peer is known to have newer ones. */
 int restore_check_peer(struct restore *r, struct node_look *look);
-/* This node's disks have become the source.  What could still go wrong is added to `notes`, as lines. */
-void restore_tell_others(const struct ctl *ctl, const struct vm_config *cfg, json_t *notes);
 /* "answer", with the summary as in the store's status.  With "older_than", a node, the disks here do not boot
- * any more. */
+ * any more.  A remusd that has the disks is an error; with "with_remusd" (since 0.6.0) it is told instead,
+ * and there is no "answer". */
 int node_op_disks_at_rest(struct node_call *c);
+
+/* ---- restore_record.c ---- */
+
+enum cluster_presence { CLUSTER_LACKS_VM, CLUSTER_IS_STOPPED, CLUSTER_ANSWERS };
+
+/* False for another --config-dir than the installed one, unless a remus-node was started for it. */
+[[nodiscard]] bool order_reaches_nodes(const struct ctl *ctl);
+/* Refuses if order_record() could not succeed, and sets r->order.  `g` may be NULL. */
+[[nodiscard]] int order_check(struct restore *r, struct node_group *g, const struct last_inquiry *q,
+			      enum cluster_presence cluster);
+/* This node's disks have become the source.  After a success, no other disks boot unasked. */
+[[nodiscard]] int order_record(struct restore *r);
 
 /* ---- restore_space.c ---- */
 

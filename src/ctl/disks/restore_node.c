@@ -15,7 +15,6 @@
 #include "node_group.h"
 #include "node_remove.h"
 #include "restore.h"
-#include "ticket.h"
 #include "util.h"
 
 #define CONNECT_S 3
@@ -23,11 +22,17 @@
 struct survey {
 	struct restore *r;
 	const char *self;
-	uint64_t generation;	  /* of the newest ticket, once that is looked for */
+	const char *peer;	  /* of the remusd here, for the command source */
 	struct node_group *group; /* NULL: no node could be asked */
 	struct cluster cluster;
-	bool of_pacemaker; /* it answers, and has the VM */
+	enum cluster_presence presence;
+	struct last_inquiry inquiry; /* after find_last() */
 };
+
+static bool of_pacemaker(const struct survey *s)
+{
+	return s->presence == CLUSTER_ANSWERS;
+}
 
 static struct node_member *member(const struct survey *s, const char *name)
 {
@@ -63,9 +68,13 @@ static int check_reported(struct survey *s)
 {
 	json_t *all = cluster_view(&s->cluster, (int64_t)time(NULL));
 	const char *node = show_str(cluster_view_find(all, s->r->ctl->vm), "primary");
+	const bool is_online =
+		(cluster_nodes(&s->cluster, NODES_ONLINE) & cluster_named(&s->cluster, node)) != 0;
 	int rc = 0;
 
-	if (node[0] != '\0' && is_other(s, node) && member(s, node) == NULL)
+	/* --without is for a node that is down. */
+	if (node[0] != '\0' && strcmp(node, s->self) != 0 && member(s, node) == NULL &&
+	    (is_online || is_other(s, node)))
 		rc = set_err(ERR(s->r), -EBUSY, "the guest runs on %s: shut it down first", node);
 	json_decref(all);
 	return rc;
@@ -85,7 +94,7 @@ static const char *guest_elsewhere(struct survey *s)
 /* The guest's node is the more useful one to name, so it is looked for first. */
 static int check_down(struct survey *s)
 {
-	int rc = s->of_pacemaker ? check_reported(s) : 0;
+	int rc = of_pacemaker(s) ? check_reported(s) : 0;
 	const char *runs = rc == 0 ? guest_elsewhere(s) : NULL;
 
 	if (runs != NULL)
@@ -98,78 +107,10 @@ static int check_down(struct survey *s)
 
 /* ---- which node had the guest last ---- */
 
-static int load_ticket(const struct vm_config *c, struct ticket *t, char *err, size_t err_bytes)
+static int find_last(struct survey *s)
 {
-	char path[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/%s.ticket", c->state_dir, c->name);
-	return ticket_load(t, path, err, err_bytes);
-}
-
-int node_op_ticket(struct node_call *c)
-{
-	struct ticket t;
-	int rc = load_ticket(c->conf.cfg, &t, c->err, sizeof(c->err));
-
-	if (rc == 0)
-		rc = node_put(c, "generation", json_integer((json_int_t)t.generation));
-	if (rc == 0)
-		rc = node_put(c, "ticket", json_integer(t.state));
-	return rc < 0 ? rc : node_put(c, "holder", json_string(t.holder));
-}
-
-/* False: the node does not answer, or is of version 0.4.0. */
-static bool ask_ticket(struct survey *s, const char *node, struct ticket *t)
-{
-	struct node_member *m = member(s, node);
-	json_t *reply = NULL;
-	char ignored[8];
-	bool known = m != NULL && node_group_call(s->group, m, json_pack("{s:s}", "op", "ticket"),
-						  &reply, ignored, sizeof(ignored)) == CTL_DONE;
-	const long long state = show_num(reply, "ticket");
-
-	known = known && state >= TICKET_NONE && state <= TICKET_ALONE;
-	if (known) {
-		*t = (struct ticket){ .generation = (uint64_t)show_num(reply, "generation"),
-				      .state = (enum ticket_state)state };
-		snprintf(t->holder, sizeof(t->holder), "%s", show_str(reply, "holder"));
-	}
-	json_decref(reply);
-	return known;
-}
-
-static bool ask_cluster_ticket(struct survey *s, struct ticket *t)
-{
-	struct claim c;
-
-	if (!s->of_pacemaker || !cluster_ticket(&s->cluster, &c))
-		return false;
-	*t = (struct ticket){ .generation = c.generation, .state = c.state };
-	snprintf(t->holder, sizeof(t->holder), "%s", cluster_names(&s->cluster, c.holder));
-	return true;
-}
-
-/* The ticket `none` names nobody.  The node that has it has ended the guest. */
-static void keep_newer(struct ticket *newest, const struct ticket *t, const char *of)
-{
-	int order = ticket_cmp(t, newest);
-
-	if (order < 0 || (order == 0 && newest->holder[0] != '\0') || t->generation == 0)
-		return;
-	*newest = *t;
-	if (t->state == TICKET_NONE)
-		snprintf(newest->holder, sizeof(newest->holder), "%s", of);
-}
-
-/* A restore checks again after it has read an archive. */
-static void note_force(const struct survey *s)
-{
-	if (json_array_size(s->r->notes) == 0)
-		restore_add_note(
-			s->r->notes,
-			"%s: another node ran the guest last, so it boots on %s only by force: "
-			"see cold_boot in ocf_remus_vm(7)",
-			s->r->cfg->name, s->self);
+	return last_holder_find(&s->inquiry, s->r->ctl, s->r->cfg, s->group,
+				of_pacemaker(s) ? &s->cluster : nullptr, ERR(s->r));
 }
 
 static int check_first_boot(struct survey *s)
@@ -182,7 +123,7 @@ static int check_first_boot(struct survey *s)
 			       "the guest has never run, and will boot from the disks of %s",
 			       c->source);
 	}
-	if (c->source == NULL && s->of_pacemaker)
+	if (c->source == NULL && !c->paired && of_pacemaker(s))
 		return set_err(ERR(s->r), -EREMOTE,
 			       "the guest has never run, and may boot on any node: first add "
 			       "'source = %s' with 'remusctl edit %s'",
@@ -190,58 +131,30 @@ static int check_first_boot(struct survey *s)
 	return 0;
 }
 
-/* *doubt: a node that may have a newer one, or NULL. */
-static int find_newest(struct survey *s, struct ticket *newest, const char **doubt)
-{
-	const struct vm_config *c = s->r->cfg;
-	struct ticket own, other;
-	const char *silent = NULL;
-	int rc = load_ticket(c, &own, ERR(s->r));
-	bool recorded;
-
-	if (rc < 0)
-		return rc;
-	keep_newer(newest, &own, s->self);
-	for (const struct vm_node *n = c->listed; n < c->listed + c->nodes; n++) {
-		if (!is_other(s, n->name))
-			continue;
-		if (ask_ticket(s, n->name, &other))
-			keep_newer(newest, &other, n->name);
-		else
-			silent = n->name;
-	}
-	recorded = ask_cluster_ticket(s, &other);
-	if (recorded)
-		keep_newer(newest, &other, "");
-	s->generation = newest->generation;
-	*doubt = !recorded || (newest->generation > 0 && newest->holder[0] == '\0') ? silent : NULL;
-	return 0;
-}
-
 static int check_last(struct survey *s)
 {
-	struct ticket newest = { 0 };
-	const char *silent = NULL;
-	int rc = find_newest(s, &newest, &silent);
+	const struct last_holder *last = &s->inquiry.last;
 
-	if (rc < 0)
-		return rc;
-	if (newest.holder[0] != '\0' && is_other(s, newest.holder)) {
-		point_to(s, newest.holder);
+	if (last->holder[0] != '\0' && is_other(s, last->holder)) {
+		point_to(s, last->holder);
 		return set_err(ERR(s->r), -EREMOTE,
 			       "the guest would boot from the disks of %s, which ran it last",
-			       newest.holder);
+			       last->holder);
 	}
-	if (silent != NULL)
+	if (last->unasked[0] != '\0')
 		return set_err(ERR(s->r), -EHOSTUNREACH,
 			       "%s may have run the guest last, and its remus-node does not say: "
 			       "restore it on the node that did; if %s is lost, add --without %s",
-			       silent, silent, silent);
-	if (newest.generation == 0)
-		return check_first_boot(s);
-	if (strcmp(newest.holder, s->self) != 0)
-		note_force(s);
-	return 0;
+			       last->unasked, last->unasked, last->unasked);
+	return last->generation == 0 ? check_first_boot(s) : 0;
+}
+
+/* New disks have no lineage that a node could note as older, and those of the `source` boot alone. */
+static bool would_boot_new_peer(const struct survey *s)
+{
+	const char *source = s->r->cfg->source;
+
+	return s->inquiry.last.generation == 0 && source != nullptr && member(s, source) != nullptr;
 }
 
 /* ---- a peer that cannot be asked ---- */
@@ -265,14 +178,12 @@ static bool listens(const struct vm_node *n)
 static int check_unasked_peer(struct survey *s)
 {
 	const struct vm_node *peer = &s->r->cfg->node[!s->r->cfg->self];
-	struct ticket own;
-	char ignored[8];
+	const struct ticket *own = &s->inquiry.facts.node[0].ticket;
 
 	if (!is_other(s, peer->name) || member(s, peer->name) != NULL)
 		return 0;
-	if (load_ticket(s->r->cfg, &own, ignored, sizeof(ignored)) == 0 &&
-	    (own.state == TICKET_NONE ||
-	     (own.state == TICKET_ALONE && strcmp(own.holder, s->self) == 0)))
+	if (own->state == TICKET_NONE ||
+	    (own->state == TICKET_ALONE && strcmp(own->holder, s->self) == 0))
 		return 0;
 	if (!listens(peer))
 		return 0;
@@ -309,11 +220,15 @@ static int check_placement(struct survey *s)
 	return 0;
 }
 
-static bool open_cluster(struct cluster *c, const char *vm)
+static enum cluster_presence open_cluster(struct cluster *c, const struct ctl *ctl)
 {
-	char ignored[8]; /* a restore must work while the cluster is stopped */
+	char ignored[8]; /* most restores work while the cluster is stopped */
 
-	return cluster_open_vm(c, vm, ignored, sizeof(ignored)) == 0 && c->resource[0] != '\0';
+	if (cluster_open_vm(c, ctl->vm, ignored, sizeof(ignored)) < 0)
+		return CLUSTER_IS_STOPPED;
+	if (c->resource[0] == '\0' || ctl_check_resource(ctl, c, ignored, sizeof(ignored)) < 0)
+		return CLUSTER_LACKS_VM;
+	return CLUSTER_ANSWERS;
 }
 
 /* The caller sets `r` and `self`. */
@@ -322,7 +237,7 @@ static int run_survey(struct survey *s, struct node_look *look, int (*check)(str
 	struct node_look anew = { 0 };
 	int rc;
 
-	s->of_pacemaker = open_cluster(&s->cluster, s->r->ctl->vm);
+	s->presence = open_cluster(&s->cluster, s->r->ctl);
 	s->group = node_look(look != NULL ? look : &anew, s->r->ctl);
 	rc = check(s);
 	node_group_close(anew.group);
@@ -335,11 +250,17 @@ static int check_restore(struct survey *s)
 	const struct restore *r = s->r;
 	int rc = check_down(s);
 
+	if (rc == 0)
+		rc = find_last(s);
 	if (rc == 0 && !r->cfg->paired)
 		rc = check_last(s);
-	if (rc == 0 && r->cfg->paired && !r->has_remusd && !s->of_pacemaker)
+	else if (rc == 0 && would_boot_new_peer(s))
+		rc = check_first_boot(s);
+	if (rc == 0 && r->cfg->paired && !r->has_remusd && !of_pacemaker(s))
 		rc = check_unasked_peer(s);
-	return rc == 0 && s->of_pacemaker ? check_placement(s) : rc;
+	if (rc == 0 && of_pacemaker(s))
+		rc = check_placement(s);
+	return rc < 0 ? rc : order_check(s->r, s->group, &s->inquiry, s->presence);
 }
 
 int restore_check_node(struct restore *r, struct node_look *look)
@@ -354,25 +275,27 @@ int restore_check_node(struct restore *r, struct node_look *look)
 static int check_rest(struct survey *s)
 {
 	const struct vm_config *c = s->r->cfg;
-	const char *runs = guest_elsewhere(s), *silent = NULL, *last;
-	struct ticket newest = { 0 };
-	int rc = find_newest(s, &newest, &silent);
+	const struct last_holder *last = &s->inquiry.last;
+	const char *runs = guest_elsewhere(s), *newest, *doubt;
+	int rc;
 
-	last = newest.generation == 0 && c->source != NULL ? c->source : newest.holder;
-	if (rc < 0)
-		return rc;
 	if (runs != NULL) {
 		point_to(s, runs);
 		return set_err(ERR(s->r), -EBUSY, "the guest runs on %s", runs);
 	}
-	if (!c->shared && last[0] != '\0' && strcmp(last, s->self) != 0) {
-		point_to(s, last);
-		return set_err(ERR(s->r), -EREMOTE, "%s has the guest's newest disks", last);
+	rc = find_last(s);
+	if (rc < 0)
+		return rc;
+	newest = last->generation == 0 && c->source != NULL ? c->source : last->holder;
+	if (!c->shared && newest[0] != '\0' && strcmp(newest, s->self) != 0) {
+		point_to(s, newest);
+		return set_err(ERR(s->r), -EREMOTE, "%s has the guest's newest disks", newest);
 	}
-	if (silent != NULL)
+	doubt = c->shared || last->rival[0] == '\0' ? last->unasked : last->rival;
+	if (doubt[0] != '\0')
 		return set_err(ERR(s->r), -EHOSTUNREACH,
-			       "%s cannot be asked whether the guest has run there since", silent);
-	if (!c->shared && last[0] == '\0' && newest.generation > 0)
+			       "%s cannot be asked whether the guest has run there since", doubt);
+	if (!c->shared && newest[0] == '\0' && last->generation > 0)
 		return set_err(ERR(s->r), -EREMOTE, "another node ran the guest last");
 	return 0;
 }
@@ -386,19 +309,38 @@ int disks_rest_here(const struct ctl *ctl, struct vm_config *cfg, struct node_lo
 	int rc = self < 0 ? set_err(why, why_bytes, -ENOENT, "only other nodes have the VM") :
 			    run_survey(&s, look, check_rest);
 
-	found->generation = s.generation;
+	found->generation = s.inquiry.last.generation;
 	memcpy(found->elsewhere, r.elsewhere, sizeof(found->elsewhere));
 	return rc;
 }
 
 /* ---- the command source ---- */
 
-/* A node that does not answer may be lost, and then this command is the way out. */
-static int check_source(struct survey *s)
+/* Two remusd compare their disks, so the peer of the one here is no obstacle. */
+static int check_source_is_looked_at(struct survey *s)
 {
 	const struct vm_config *c = s->r->cfg;
-	const char *runs = guest_elsewhere(s), *silent = NULL;
-	struct ticket newest = { 0 };
+	const struct last_holder *last = &s->inquiry.last;
+
+	if (last->generation == 0 && c->source != NULL && is_other(s, c->source) &&
+	    strcmp(c->source, s->peer) != 0)
+		return set_err(ERR(s->r), -EREMOTE,
+			       "the guest has never run, and will boot from the disks of %s: write "
+			       "'source = %s' with 'remusctl edit %s'",
+			       c->source, s->self, c->name);
+	if (is_other(s, last->holder) && member(s, last->holder) != NULL &&
+	    strcmp(last->holder, s->peer) != 0)
+		return set_err(
+			ERR(s->r), -EREMOTE,
+			"%s ran the guest last, and would boot it without a look at the disks here: "
+			"save them with 'remusctl snapshot %s DIR --full --stale', and restore that",
+			last->holder, c->name);
+	return 0;
+}
+
+static int check_source(struct survey *s)
+{
+	const char *runs = guest_elsewhere(s);
 	int rc;
 
 	if (runs != NULL)
@@ -407,33 +349,17 @@ static int check_source(struct survey *s)
 			"the guest runs on %s, and its disks are newer: shut it down first, or "
 			"run this there",
 			runs);
-	if (c->paired)
-		return 0;
-	rc = find_newest(s, &newest, &silent);
-	if (rc == 0 && newest.generation == 0 && c->source != NULL && is_other(s, c->source))
-		return set_err(ERR(s->r), -EREMOTE,
-			       "the guest has never run, and will boot from the disks of %s: write "
-			       "'source = %s' with 'remusctl edit %s'",
-			       c->source, s->self, c->name);
-	if (rc < 0 || newest.holder[0] == '\0' || strcmp(newest.holder, s->self) == 0)
-		return rc;
-	if (is_other(s, newest.holder) && member(s, newest.holder) != NULL)
-		return set_err(
-			ERR(s->r), -EREMOTE,
-			"%s ran the guest last, and would boot it without a look at the disks here: "
-			"save them with 'remusctl snapshot %s DIR --full --stale', and restore that",
-			newest.holder, c->name);
-	note_force(s);
-	return 0;
+	rc = check_down(s);
+	if (rc == 0)
+		rc = find_last(s);
+	if (rc == 0 && !s->r->cfg->paired)
+		rc = check_source_is_looked_at(s);
+	return rc < 0 ? rc : order_check(s->r, s->group, &s->inquiry, s->presence);
 }
 
-int source_check_node(const struct ctl *ctl, struct vm_config *cfg, struct node_look *look,
-		      json_t *notes, char *err, size_t err_bytes)
+int source_check_node(struct restore *r, struct node_look *look, const char *peer)
 {
-	struct restore r = {
-		.ctl = ctl, .cfg = cfg, .notes = notes, .err = err, .err_bytes = err_bytes
-	};
-	struct survey s = { .r = &r, .self = cfg->node[cfg->self].name };
+	struct survey s = { .r = r, .self = r->cfg->node[r->cfg->self].name, .peer = peer };
 
 	return run_survey(&s, look, check_source);
 }
@@ -441,9 +367,11 @@ int source_check_node(const struct ctl *ctl, struct vm_config *cfg, struct node_
 int restore_check_new(struct restore *r)
 {
 	struct cluster cluster;
+	char ignored[8]; /* a restore must work while the cluster is stopped */
 	int rc = 0;
 
-	if (open_cluster(&cluster, r->ctl->vm))
+	if (cluster_open_vm(&cluster, r->ctl->vm, ignored, sizeof(ignored)) == 0 &&
+	    cluster.resource[0] != '\0')
 		rc = set_err(
 			ERR(r), -EREMOTE,
 			"the cluster has this VM, but this node lacks %s/%s.conf: restore it on "

@@ -3,13 +3,12 @@
  * restore_peer.c - the disks of the other nodes, before and after a restore; see restore.h.
  *
  * All disks of the restored node overwrite the others'.  So a restore of only some must be on the node whose
- * other disks are the newer ones, be it by the guest's writes or by an earlier restore.  Afterwards no other
- * node may boot the guest, also if it never meets the restored one.
+ * other disks are the newer ones, be it by the guest's writes or by an earlier restore.  Afterwards the other
+ * nodes note that their disks are older: restore_record.c.
  */
 #include <poll.h>
 #include <unistd.h>
 
-#include "cluster_tool.h"
 #include "disk_traits.h"
 #include "durable_file.h"
 #include "lineage.h"
@@ -38,6 +37,28 @@ static int note_older(struct node_call *c, const struct disk_summary *found, con
 	return rc < 0 ? NODE_FAIL(c, rc, "%s: %s", path, strerror(-rc)) : 0;
 }
 
+/* The request is repeated until remusd has a store, and has written its note. */
+static int tell_remusd(struct node_call *c, const char *than)
+{
+	const uint64_t until_ms = now_boot_ms() + STORE_START_MS;
+
+	do {
+		json_t *reply = nullptr;
+		const enum ctl_exit x =
+			ctl_request(&c->ctl, json_pack("{s:s, s:s}", "cmd", "older", "than", than),
+				    &reply, NODE_ERR(c));
+		const bool is_done = json_is_true(json_object_get(reply, "done"));
+
+		json_decref(reply);
+		if (x != CTL_DONE || is_done)
+			return node_result(c, x);
+	} while (ctl_pause(until_ms, LOOK_MS));
+	return NODE_FAIL(
+		c, -ETIMEDOUT,
+		"remusd cannot open its disks or write to state_dir: see 'remusctl status %s'",
+		c->ctl.vm);
+}
+
 int node_op_disks_at_rest(struct node_call *c)
 {
 	char state[PATH_MAX], hex[DISK_SUMMARY_HEX_BYTES];
@@ -47,6 +68,8 @@ int node_op_disks_at_rest(struct node_call *c)
 	int rc;
 
 	snprintf(state, sizeof(state), "%s/%s.disks", cfg->state_dir, cfg->name);
+	if (json_is_true(json_object_get(c->request, "with_remusd")) && node_has_remusd(cfg->name))
+		return tell_remusd(c, than);
 	if (node_has_remusd(cfg->name) || node_has_preserved(cfg))
 		return NODE_FAIL(c, -EBUSY, "a remusd has the disks");
 	if (cfg->shared || access(state, F_OK) < 0)
@@ -151,61 +174,4 @@ int restore_check_peer(struct restore *r, struct node_look *look)
 	struct node_group *g = node_is_left_out(r->ctl, peer) ? NULL : node_look(look, r->ctl);
 
 	return g != NULL ? compare_with_peer(r, g, peer) : 0;
-}
-
-/* ---- afterwards ---- */
-
-/* Two remusd compare their disks by themselves. */
-static void tell_node(struct node_group *g, const char *vm, const char *node, const char *self,
-		      bool has_remusd, json_t *notes)
-{
-	struct node_member *m = g != NULL ? node_group_member(g, node) : NULL;
-	char why[600] = "its remus-node does not answer";
-
-	if (m != NULL &&
-	    ((has_remusd && node_group_status(g, m) != NULL) ||
-	     node_group_call(g, m,
-			     json_pack("{s:s, s:s}", "op", "disks-at-rest", "older_than", self),
-			     NULL, why, sizeof(why)) == CTL_DONE))
-		return;
-	restore_add_note(
-		notes,
-		"%s: %s could not be told (%s), and may still boot its own disks: see that the "
-		"guest boots on %s",
-		vm, node, why, self);
-}
-
-/* The agent asks for an instance when it is probed (ra_offer()).  It does not at a stop in which the backup
- * still reports its replica. */
-static void have_node_offered(const char *vm, const char *self, json_t *notes)
-{
-	struct cluster cluster;
-	char why[600];
-
-	if (cluster_open_vm(&cluster, vm, why, sizeof(why)) == 0 && cluster.resource[0] != '\0' &&
-	    cluster_do(ARGS("crm_resource", "--refresh", "--resource", cluster.resource, "--node",
-			    self),
-		       why, sizeof(why)) < 0)
-		restore_add_note(notes,
-				 "%s: if the guest does not boot, run 'pcs resource refresh': %s",
-				 vm, why);
-	cluster_close(&cluster);
-}
-
-void restore_tell_others(const struct ctl *ctl, const struct vm_config *cfg, json_t *notes)
-{
-	const char *self = cfg->node[cfg->self].name;
-	const bool has_remusd = node_has_remusd(cfg->name);
-	struct node_group *g = NULL;
-	char ignored[8]; /* each node is named instead */
-
-	if (ctl_is_served(ctl->config_dir)) {
-		(void)node_group_open(&g, ctl, GROUP_LOOK, NULL, ignored, sizeof(ignored));
-		for (const struct vm_node *n = cfg->listed; n < cfg->listed + cfg->nodes; n++)
-			if (strcmp(n->name, self) != 0 && !node_is_left_out(ctl, n->name))
-				tell_node(g, ctl->vm, n->name, self, has_remusd, notes);
-		node_group_close(g);
-	}
-	if (!cfg->paired && !has_remusd)
-		have_node_offered(ctl->vm, self, notes);
 }

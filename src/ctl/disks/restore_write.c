@@ -110,7 +110,7 @@ static int open_image(struct restore *r, struct image *i, char *err, size_t err_
 	int rc = disk_image_look(i->path, &found);
 
 	if (rc == 0) {
-		i->fd = open(i->path, O_RDONLY | O_CLOEXEC);
+		i->fd = open(i->path, O_RDONLY | O_CLOEXEC | (r->is_checked ? O_NOFOLLOW : 0));
 		rc = i->fd < 0 ? -errno : 0;
 	}
 	if (rc != 0)
@@ -303,9 +303,9 @@ static enum ctl_exit take_and_restore(struct restore *r, const struct images *v,
 	permit = decide_restore(r->cfg);
 	if (x == CTL_DONE && restore(r->cfg, v, is_tight, &permit, ERR(r)) < 0)
 		x = CTL_REFUSED;
+	if (x == CTL_DONE && order_record(r) < 0)
+		x = CTL_OUTCOME_UNKNOWN;
 	close(lock);
-	if (x == CTL_DONE)
-		restore_tell_others(r->ctl, r->cfg, r->notes);
 	return x;
 }
 

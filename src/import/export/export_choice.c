@@ -7,17 +7,9 @@
 #include "boot_choice.h"
 #include "util.h"
 
-/* After a shutdown both have the same ticket, and only the primary has the guest's last writes. */
-static bool ran_later(const struct export_node *peer, const struct export_node *self)
-{
-	int order = ticket_cmp(&peer->ticket, &self->ticket);
-
-	return order > 0 || (order == 0 && strcmp(self->ticket.holder, peer->name) == 0);
-}
-
-/* `peer` may be NULL. */
+/* `peer` may be NULL.  After a shutdown, only the primary has the guest's last writes. */
 static enum boot_choice against(const struct vm_config *c, const struct export_node *self,
-				const struct export_node *peer)
+				const struct export_node *peer, const char *holder)
 {
 	struct boot_facts f = { .here = self->disks };
 	enum boot_choice choice;
@@ -29,7 +21,7 @@ static enum boot_choice against(const struct vm_config *c, const struct export_n
 	f.peer = PEER_DISKS_HEARD;
 	f.there = peer->disks;
 	choice = boot_choose(&f);
-	return choice == BOOT_YES && ran_later(peer, self) ? BOOT_THERE : choice;
+	return choice == BOOT_YES && strcmp(holder, peer->name) == 0 ? BOOT_THERE : choice;
 }
 
 static int judge(const struct vm_config *c, enum boot_choice choice, const char *other, char *err,
@@ -59,47 +51,42 @@ static int judge(const struct vm_config *c, enum boot_choice choice, const char 
 		c->name);
 }
 
-/* A backup may lack writes that the primary made after it had lost the backup. */
-static int check_holder(const struct export_node *node, unsigned int nodes,
-			const struct export_node *self, char *err, size_t err_bytes)
+/* A node that was left out may have served alone, as the primary or after a takeover. */
+static int check_absent(const struct export_node *node, unsigned int nodes,
+			const struct last_holder *last, char *err, size_t err_bytes)
 {
-	for (unsigned int i = 0; i < nodes; i++)
-		if (self->ticket.holder[0] == '\0' ||
-		    strcmp(node[i].name, self->ticket.holder) == 0)
-			return 0;
-	return set_err(err, err_bytes, -ESTALE,
-		       "the guest ran last on %s, which may have newer data: if that node is lost, "
-		       "boot the guest here and shut it down first",
-		       self->ticket.holder);
-}
+	bool holder_answers = last->holder[0] == '\0';
 
-static bool has_newest_ticket(const struct export_node *node, unsigned int nodes,
-			      const struct export_node *n)
-{
 	for (unsigned int i = 0; i < nodes; i++)
-		if (ticket_cmp(&node[i].ticket, &n->ticket) > 0)
-			return false;
-	return true;
+		holder_answers |= strcmp(node[i].name, last->holder) == 0;
+	if (holder_answers && last->rival[0] == '\0')
+		return 0;
+	return set_err(err, err_bytes, -ESTALE,
+		       "the guest %s on %s, which may have newer data: if that node is lost, "
+		       "boot the guest here and shut it down first",
+		       holder_answers ? "may have run since" : "ran last",
+		       holder_answers ? last->rival : last->holder);
 }
 
 int export_choose(const struct vm_config *c, const struct export_node *node, unsigned int nodes,
-		  const struct export_node *self, char *err, size_t err_bytes)
+		  const struct export_node *self, const struct last_holder *last, char *err,
+		  size_t err_bytes)
 {
 	int rc = 0;
 
 	if (c->stored == 0)
 		return 0;
 	if (!c->shared)
-		rc = judge(c, against(c, self, NULL), c->source, err, err_bytes);
+		rc = judge(c, against(c, self, NULL, last->holder), c->source, err, err_bytes);
 	for (const struct export_node *n = node; rc == 0 && n < node + nodes; n++) {
-		if (n->unwritten && (c->shared ? has_newest_ticket(node, nodes, n) : n == self))
+		if (n->unwritten && (c->shared ? last_holder_includes(last, n->name) : n == self))
 			rc = set_err(
 				err, err_bytes, -ESTALE,
 				"the disks lack writes that are in the journal on %s: boot the "
 				"guest and shut it down first",
 				n->name);
 		else if (!c->shared && n != self)
-			rc = judge(c, against(c, self, n), n->name, err, err_bytes);
+			rc = judge(c, against(c, self, n, last->holder), n->name, err, err_bytes);
 	}
-	return rc < 0 ? rc : check_holder(node, nodes, self, err, err_bytes);
+	return rc < 0 ? rc : check_absent(node, nodes, last, err, err_bytes);
 }

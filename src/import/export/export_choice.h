@@ -3,18 +3,18 @@
 #ifndef REMUS_EXPORT_CHOICE_H
 #define REMUS_EXPORT_CHOICE_H
 
+#include "last_holder.h"
 #include "lineage.h"
-#include "ticket.h"
 
 struct export_node {
 	const char *name;
-	struct ticket ticket;
 	bool unwritten;		   /* the journal is ahead of the disks */
 	struct disk_summary disks; /* unless they are shared */
 };
 
 /* `node` has those that answer, `self` among them.  0, or -ESTALE with a line. */
 int export_choose(const struct vm_config *c, const struct export_node *node, unsigned int nodes,
-		  const struct export_node *self, char *err, size_t err_bytes);
+		  const struct export_node *self, const struct last_holder *last, char *err,
+		  size_t err_bytes);
 
 #endif

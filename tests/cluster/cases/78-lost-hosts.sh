@@ -19,9 +19,9 @@ fake_adopted_on() { # NODE...
 	local VM_DISK=64M
 	VMS=(vm1) NODES=("$@") TOKEN_MS=5000 TOKEN_ROUNDS=2 SPARE=
 	trio_cluster "$@"
-	trio_adopt vm1 '/^kernel\|^initrd\|^append\|^console/d
+	trio_adopt vm1 '/^kernel\|^initrd\|^append\|^console\|^interval/d
 		s/^memory.*/memory = 8M\ndriver = fake\ngate = relay/
-		$a interval = 300ms\nheartbeat = 200ms\nlink_timeout = 2s\noutput_timeout = 10s'
+		/^name/a interval = 300ms\nheartbeat = 200ms\nlink_timeout = 2s\noutput_timeout = 10s'
 	fake_is_settled
 }
 
@@ -125,4 +125,34 @@ case_a_pair_returns_alone() {
 	power_on "$first"
 	fake_is_settled
 	fake_has_write "$P"
+}
+
+# the last holder of a pair is lost, and a restore without it stays when it returns with a later CIB (fresh)
+case_a_pair_restored_alone() {
+	local first second boots n
+	fake_adopted_on alpha beta
+	first=$P second=$B
+	on "$second" remusctl snapshot vm1 /var/lib/remus/night --full
+	power_cut "$second"
+	wait_for 120 "the guest alone" fake_serves_alone "$first"
+	fake_writes "$first"
+	for n in 1 2; do # later generations, of which the other node knows nothing
+		on "$first" crm_resource --restart --resource vm1-clone
+		wait_for 120 "the guest alone" fake_serves_alone "$first"
+	done
+	power_cut "$first"
+	power_on "$second"
+	wait_for 60 "corosync" quiet "$second" corosync-cmapctl -s quorum.cancel_wait_for_all u8 1
+	wait_for 240 "a verdict" awaits_peer "$second" "$first"
+	ctl_says "$second" 1 "add --without $first" restore vm1 /var/lib/remus/night
+	ctl_says "$second" 1 "pcs resource disable" restore vm1 /var/lib/remus/night --without "$first"
+	on "$second" pcs resource disable vm1 --wait
+	on "$second" remusctl restore vm1 /var/lib/remus/night --without "$first"
+	on "$second" pcs resource enable vm1
+	wait_for 120 "the restored guest" fake_runs_on "$second"
+	boots=$(fake_boots)
+	power_on "$first"
+	fake_is_settled
+	[ "$(fake_boots)" = "$boots" ] || die "the node that has returned has ended the guest"
+	! fake_has_write "$P" || die "the guest has the data from before the restore"
 }

@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* last_holder.c - gathers the facts; see last_holder.h. */
+#include "last_holder.h"
+
+#include <libgen.h>
+
+#include "cluster_tool.h"
+#include "node_group.h"
+#include "register_round.h"
+#include "util.h"
+
+constexpr uint32_t READ_MS = 3000;
+
+const char *node_ticket_path(const struct vm_config *cfg, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/%s.ticket", cfg->state_dir, cfg->name);
+	return path;
+}
+
+int node_op_ticket(struct node_call *c)
+{
+	char path[PATH_MAX];
+	struct ticket t;
+	int rc = ticket_load(&t, node_ticket_path(c->conf.cfg, path), NODE_ERR(c));
+
+	if (rc == 0)
+		rc = node_put(c, "generation", json_integer((json_int_t)t.generation));
+	if (rc == 0)
+		rc = node_put(c, "ticket", json_integer(t.state));
+	if (rc == 0)
+		rc = node_put(c, "holder", json_string(t.holder));
+	return rc < 0 ? rc : node_put(c, "backup", json_string(t.backup));
+}
+
+static bool ask_node(struct node_group *g, const char *node, struct ticket *t)
+{
+	struct node_member *m = g != nullptr ? node_group_member(g, node) : nullptr;
+	json_t *reply = nullptr;
+	char ignored[8]; /* the verdict names the node */
+	bool answers = m != nullptr &&
+		       node_group_call(g, m, json_pack("{s:s}", "op", "ticket"), &reply, ignored,
+				       sizeof(ignored)) == CTL_DONE;
+	const long long state = show_num(reply, "ticket");
+
+	answers = answers && state >= TICKET_NONE && state <= TICKET_ALONE;
+	if (answers) {
+		*t = (struct ticket){ .generation = (uint64_t)show_num(reply, "generation"),
+				      .state = (enum ticket_state)state };
+		snprintf(t->holder, sizeof(t->holder), "%s", show_str(reply, "holder"));
+		snprintf(t->backup, sizeof(t->backup), "%s", show_str(reply, "backup"));
+	}
+	json_decref(reply);
+	return answers;
+}
+
+static void ask_cluster(struct last_facts *f, struct cluster *cluster)
+{
+	struct ticket *t = &f->of_cluster;
+	struct claim c;
+
+	f->has_cluster = cluster != nullptr && cluster_ticket(cluster, &c);
+	if (!f->has_cluster)
+		return;
+	*t = (struct ticket){ .generation = c.generation, .state = c.state };
+	snprintf(t->holder, sizeof(t->holder), "%s", cluster_names(cluster, c.holder));
+	snprintf(t->backup, sizeof(t->backup), "%s", cluster_names(cluster, c.backup));
+	f->has_met =
+		(cluster_nodes(cluster, NODES_MET) & cluster_named(cluster, f->node[0].name)) != 0;
+}
+
+/* Then there is no register either, and a round would wait for one in vain. */
+static bool has_surely_never_run(const struct last_facts *f)
+{
+	for (const struct node_ticket *n = f->node; n < f->node + f->nodes; n++)
+		if (!n->answers || n->ticket.generation > 0)
+			return false;
+	return f->of_cluster.generation == 0;
+}
+
+static void ask_witnesses(struct last_inquiry *q, const struct ctl *ctl,
+			  const struct vm_config *cfg)
+{
+	const struct ticket_request request = { .purpose = TICKET_FOR_READ, .give_up_ms = READ_MS };
+	struct register_result r;
+	size_t at = 0;
+
+	q->facts.has_register = register_round(cfg, &request, &r) == 0;
+	if (q->facts.has_register) {
+		q->facts.of_register = r.outcome.value;
+		return;
+	}
+	for (unsigned int i = 0; i < r.list.n; i++)
+		if ((r.answered >> i & 1) == 0 && !node_is_left_out(ctl, r.list.witness[i].name))
+			at += (size_t)snprintf(q->silent_witnesses + at,
+					       sizeof(q->silent_witnesses) - at, "%s%s",
+					       at > 0 ? "," : "", r.list.witness[i].name);
+}
+
+int last_holder_find(struct last_inquiry *out, const struct ctl *ctl, const struct vm_config *cfg,
+		     struct node_group *group, struct cluster *cluster, char *err, size_t err_bytes)
+{
+	struct last_facts *f = &out->facts;
+	const int self = node_self(cfg);
+	char path[PATH_MAX];
+	int rc;
+
+	*out = (struct last_inquiry){};
+	if (self < 0)
+		return set_err(err, err_bytes, -ENOENT, "%s has no line for this node", cfg->path);
+	rc = ticket_load(&f->node[0].ticket, node_ticket_path(cfg, path), err, err_bytes);
+	f->node[0].name = cfg->listed[self].name;
+	f->node[0].answers = rc == 0;
+	f->nodes = 1;
+	for (const struct vm_node *n = cfg->listed; n < cfg->listed + cfg->nodes; n++) {
+		struct node_ticket *other = &f->node[f->nodes];
+
+		if (n == &cfg->listed[self])
+			continue;
+		other->name = n->name;
+		other->is_left_out = node_is_left_out(ctl, n->name);
+		other->answers = ask_node(group, n->name, &other->ticket);
+		f->nodes++;
+	}
+	ask_cluster(f, cluster);
+	f->uses_witnesses = strcmp(cfg->arbiter, "operator") != 0;
+	if (f->uses_witnesses && !has_surely_never_run(f))
+		ask_witnesses(out, ctl, cfg);
+	out->last = last_holder_judge(f);
+	return rc;
+}
+
+int ctl_check_resource(const struct ctl *ctl, struct cluster *c, char *err, size_t err_bytes)
+{
+	const char *config, *dir;
+	char copy[PATH_MAX];
+
+	if (c->resource[0] == '\0')
+		return 0;
+	config = cib_parameter(cluster_cib(c), c->resource, "config");
+	snprintf(copy, sizeof(copy), "%s", config);
+	dir = dirname(copy);
+	if (node_same_file(dir, ctl->config_dir))
+		return 0;
+	return set_err(err, err_bytes, -EXDEV,
+		       "the cluster's resource %s is the VM of %s, not of %s/%s.conf: to act on "
+		       "that VM, add --config-dir %s",
+		       c->resource, config, ctl->config_dir, ctl->vm, dir);
+}
