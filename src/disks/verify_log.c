@@ -18,8 +18,9 @@ static void log_completed(const char *vm, const struct verify_status *s)
 		       "%s: verification completed: %" PRIu64 " bytes of the disks differ, "
 		       "and are not repaired: %s",
 		       vm, s->unrepaired_bytes,
-		       s->obstacle == VERIFY_SUSPECT ? verify_obstacle_to_text(s->obstacle) :
-						       "see the store's log on the primary");
+		       verify_awaits_order(s) ?
+			       "run 'remusctl source' on the node with the right data" :
+			       "see the store's log on the primary");
 	else if (s->differed_bytes > 0)
 		qb_log(LOG_WARNING,
 		       "%s: verification completed: %" PRIu64 " bytes of the disks "

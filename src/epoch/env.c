@@ -55,7 +55,8 @@ void env_hello(const struct env *env, enum wire_role role,
 	if (env->disks != NULL)
 		out->capabilities |= HANDSHAKE_CAP_DISKS | HANDSHAKE_CAP_DISK_CHECKS |
 				     HANDSHAKE_CAP_DISK_CHANGES | HANDSHAKE_CAP_DISK_PROGRESS |
-				     HANDSHAKE_CAP_DISK_STREAM | HANDSHAKE_CAP_LAST;
+				     HANDSHAKE_CAP_DISK_STREAM | HANDSHAKE_CAP_DISK_PLACES |
+				     HANDSHAKE_CAP_LAST;
 	if (env->disks != NULL && !env->cfg->shared)
 		out->capabilities |= HANDSHAKE_CAP_BLOCKS;
 	if (env->aops->judges || !env->aops->leases)

@@ -225,7 +225,7 @@ const char *fitness_obstacle(const struct env *env, const struct fitness_link *l
 			continue;
 		if (check == FITNESS_VERIFY && primary_is_at_fault(env, ROLE_PRIMARY, l))
 			continue;
-		if (env->fitness.line[check][0] != '\0')
+		if (unfit_for_switchover(env->fitness.kind[check]))
 			return env->fitness.line[check];
 	}
 	return theirs;

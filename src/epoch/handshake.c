@@ -263,5 +263,6 @@ uint64_t handshake_store_peer(uint32_t capabilities)
 	return ((capabilities & HANDSHAKE_CAP_DISK_CHECKS) != 0 ? STORE_PEER_CHECKS : 0) |
 	       ((capabilities & HANDSHAKE_CAP_DISK_CHANGES) != 0 ? STORE_PEER_CHANGES : 0) |
 	       ((capabilities & HANDSHAKE_CAP_DISK_PROGRESS) != 0 ? STORE_PEER_PROGRESS : 0) |
-	       ((capabilities & HANDSHAKE_CAP_DISK_STREAM) != 0 ? STORE_PEER_STREAMS : 0);
+	       ((capabilities & HANDSHAKE_CAP_DISK_STREAM) != 0 ? STORE_PEER_STREAMS : 0) |
+	       ((capabilities & HANDSHAKE_CAP_DISK_PLACES) != 0 ? STORE_PEER_PLACES : 0);
 }

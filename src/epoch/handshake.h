@@ -28,6 +28,8 @@
 #define HANDSHAKE_CAP_DISK_PROGRESS 0x8000000u
 /* DISK_DATA may come between two epochs, and the store gives receipts (store_stream.c). */
 #define HANDSHAKE_CAP_DISK_STREAM 0x10000000u
+/* The stores tell each other where the disks differ (verify_msg.h). */
+#define HANDSHAKE_CAP_DISK_PLACES 0x80000000u
 /* The backup takes WIRE_BLOCKS.  Not with shared disks. */
 #define HANDSHAKE_CAP_BLOCKS 0x80u
 /* A guest's last writes are sent when it ends (primary_last.h). */

@@ -104,8 +104,8 @@ groups:
         annotations:
           summary: "The disks of {{ $labels.vm }} differ between its nodes"
           description: >-
-            A failover would give the guest other data than it wrote. On the primary,
-            'remusctl status {{ $labels.vm }}' says why they are not repaired.
+            One node has other data than the guest wrote. On the primary,
+            'remusctl status {{ $labels.vm }}' shows the places and the next step.
 
       - alert: RemusDisksRepaired
         expr: increase(remus_verify_repaired_bytes_total[1d]) > 0

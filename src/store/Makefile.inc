@@ -132,6 +132,8 @@ STORE_SOURCES = \
 	src/store/verify/verify_link.c \
 	src/store/verify/verify_msg.c \
 	src/store/verify/verify_msg.h \
+	src/store/verify/verify_places.c \
+	src/store/verify/verify_places.h \
 	src/store/verify/verify_priv.h \
 	src/store/verify/verify_read.c \
 	src/store/verify/verify_read.h \
@@ -139,6 +141,7 @@ STORE_SOURCES = \
 	src/store/verify/verify_state.h \
 	src/store/verify/verify_status.c \
 	src/store/verify/verify_status.h \
+	src/store/verify/verify_unread.c \
 	src/store/verify/verify_worker.c \
 	src/store/wire/block_refs.c \
 	src/store/wire/block_refs.h \

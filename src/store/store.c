@@ -14,6 +14,7 @@
 #include "store_faults.h"
 #include "store_priv.h"
 #include "util.h"
+#include "verify.h"
 
 int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t offset,
 		  void *buf, uint64_t bytes)
@@ -38,6 +39,7 @@ int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t o
 		if (rc != 0) {
 			s->unread = rc;
 			s->unread_ms = now_boot_ms();
+			verify_note_unread(s, place_range(disk, offset, (uint64_t)n));
 		}
 		if (n <= 0 || rc != 0)
 			return rc != 0 ? rc : (int)n;

@@ -136,10 +136,21 @@ bool vm_may_hold_ticket(const struct vm *vm)
 	       (vm_is_backup(vm) && standby_handed_over(vm->standby));
 }
 
+/* A backup whose disks differ, or have a bad place, is the last resort, as its promotion score is.
+ * A primary that lives takes the ticket within this time, and the guest keeps its data.  Otherwise
+ * the guest is resumed here, with a warning, and the other node's data are kept (verify_state.h). */
+constexpr uint64_t LAST_RESORT_MS = 10'000;
+
+static bool leaves_primary_time(const struct vm *vm)
+{
+	return vm->env.fitness.line[FITNESS_VERIFY][0] != '\0' &&
+	       now_boot_ms() - standby_parted_ms(vm->standby) < LAST_RESORT_MS;
+}
+
 const char *vm_takeover_obstacle(const struct vm *vm)
 {
 	static const enum fitness_check checks[] = { FITNESS_ACTIVATION, FITNESS_HARDWARE,
-						     FITNESS_DISKS, FITNESS_VERIFY };
+						     FITNESS_DISKS };
 
 	/* Then there is no primary to spare. */
 	if (standby_handed_over(vm->standby) ||
@@ -148,6 +159,8 @@ const char *vm_takeover_obstacle(const struct vm *vm)
 	for (size_t i = 0; i < ARRAY_LEN(checks); i++)
 		if (vm->env.fitness.line[checks[i]][0] != '\0')
 			return vm->env.fitness.line[checks[i]];
+	if (leaves_primary_time(vm))
+		return "the disks here may be wrong, so the primary gets 10 s to go on alone";
 	if (vm_proof_waits_for(vm)[0] != '\0')
 		return "this node's storage has yet to complete a synced write";
 	return vm_network_is_cut(vm) ? "clients cannot reach this node" : NULL;

@@ -122,6 +122,8 @@ backup_scribbled_on() {
 	local before
 	before=$(get "$P" .verify.repaired_bytes)
 	echo "day $day" | dd of="${device[$B]}" bs=1 seek=$((62 << 20 | 65 << 10)) conv=fsync status=none
+	soon "$P" .verify.awaits_order true 120
+	must "$P" source "$VM"
 	wait_until 120 get_above "$P" .verify.repaired_bytes "$before" || die "it is not repaired"
 }
 

@@ -72,6 +72,7 @@ static bool check_verification(const uint8_t *data, size_t size)
 				 .payload_bytes = size };
 	struct verify_state state;
 	uint64_t token;
+	bool named;
 
 	switch (size == 0 ? 0 : verify_msg_type(&f)) {
 	case VERIFY_MSG_ASK:
@@ -88,6 +89,13 @@ static bool check_verification(const uint8_t *data, size_t size)
 		if (verify_get_state(&f, &state, &token) != 0)
 			return false;
 		CHECK(verify_put_state(again, &state, token) == STORE_FRAME_HEADER_BYTES + size);
+		CHECK(memcmp(again + STORE_FRAME_HEADER_BYTES, data, size) == 0);
+		return true;
+	case VERIFY_MSG_PLACES:
+		if (verify_get_places(&f, &state.disputed, &named) != 0)
+			return false;
+		CHECK(verify_put_places(again, &state.disputed, named) ==
+		      STORE_FRAME_HEADER_BYTES + size);
 		CHECK(memcmp(again + STORE_FRAME_HEADER_BYTES, data, size) == 0);
 		return true;
 	default:
@@ -132,9 +140,8 @@ static void make_seeds(void)
 					       .unit = { 0, 1, 7 } };
 	static const struct verify_digests digests = { .id = 1, .digest = { 5, 0, 9 } };
 	/* Version 3, clusters of 64 KiB, 1 GiB. */
-	static const uint8_t header[112] = {
-		'Q', 'F', 'I', 0xfb, [7] = 3, [23] = 16, [28] = 0x40, [99] = 4, [103] = 104
-	};
+	static const uint8_t header[112] = { 'Q',	'F',	     'I',      0xfb,	   [7] = 3,
+					     [23] = 16, [28] = 0x40, [99] = 4, [103] = 104 };
 	static uint8_t buf[STORE_FRAME_MAX];
 	struct disk_summary s = { .content = 1, .bytes = 1 << 20 };
 

@@ -233,5 +233,5 @@ tests:
             exp_annotations:
               summary: The disks of web differ between its nodes
               description: >-
-                A failover would give the guest other data than it wrote. On the primary,
-                'remusctl status web' says why they are not repaired.
+                One node has other data than the guest wrote. On the primary,
+                'remusctl status web' shows the places and the next step.

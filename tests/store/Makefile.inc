@@ -12,6 +12,7 @@ STORE_SH = \
 	tests/store/test_disk_changed.sh \
 	tests/store/test_disk_source.sh \
 	tests/store/test_disk_volumes.sh \
+	tests/store/test_disks_differ.sh \
 	tests/store/test_barrier_error.sh \
 	tests/store/test_idle_disk.sh \
 	tests/store/test_blocks.sh \

@@ -91,13 +91,16 @@ up_with_faults a
 ctl b protect vm1 >/dev/null
 wait_for b state protected
 
-echo "a damaged block never reaches the memory, and has the disks verified"
+echo "a damaged block never reaches the memory, and ends the protection"
 verifications() { grep -c "verification completed" "$dir/b.log" || :; }
 has_verified() { [ "$(verifications)" -ge "$1" ]; }
 eventually "the verification after the sync" has_verified 1
 touch "$dir/a/rot"
 eventually "it is found" grep -q "at byte $rot: it differs" "$dir/b.log"
+has_compared() { has_verified 2 && [ "$(value b verify_awaits_order)" = true ]; }
+eventually "another verification" has_compared
+[ "$(value b state)" = syncing ] || fail "b is $(value b state), although a block differs"
 rm "$dir/a/rot"
+eventually "the disks are found equal" ctl b --config-dir "$dir/b" verify vm1
 wait_for b state protected
-eventually "another verification" has_verified 2
 ! grep "digest" "$dir"/?.log || fail "an epoch was wrong"

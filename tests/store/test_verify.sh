@@ -67,8 +67,21 @@ echo "damage in data, in zeroes and at the end; asked on the backup"
 damage b 5000
 damage b 30000
 damage b $((32 * 1024))
-verifies b 6 "verify: repaired: 132.6 kB"
-same
+verifies b 1 "differ in 132.6 kB.*nothing was overwritten"
+await is a state syncing
+for n in a b; do
+	await is "$n" unfit_kind disks-differ
+	ctl "$n" status vm1 >"$dir/out"
+	for text in "differ at byte $((78 << 16)) of /dev/loop" "disk0: within 1.5 kB from byte $((32 << 20))" \
+		"primary's are right: run 'remusctl source vm1'" "backup's are right: shut"; do
+		grep -q "$text" "$dir/out" || fail "$n: no '$text' in $(cat "$dir/out")"
+	done
+done
+! ctl a move vm1 2>"$dir/out" || fail "the guest was moved to disks that may be damaged"
+grep -q "the disks differ" "$dir/out" || fail "move: $(cat "$dir/out")"
+
+echo "the primary is named"
+ctl a source vm1 --config-dir "$dir/a" >/dev/null
 for n in a b; do
 	await is "$n" verify_repaired_bytes 132608
 	await grep -q "132608 bytes of the disks differed" "$dir/$n.log"
@@ -79,21 +92,32 @@ for n in a b; do
 		grep -q '^remus_verify_repaired_bytes_total.* 132608$' || fail "$n: the metrics"
 done
 await is a state protected
+same
 
-echo "a known difference takes the protection away, also over a crash of the backup"
-ctl a set vm1 interval=10s >/dev/null # repairs travel with epochs
+echo "the protection is away until the repair has ended"
 damage b 1000 20000
+verifies a 1 "nothing was overwritten"
+ctl a set vm1 interval=10s >/dev/null # repairs travel with epochs
+ctl a source vm1 --config-dir "$dir/a" >/dev/null
+await is a verify_state running
 verifies a 4 "continues automatically" --timeout 100ms
-await above a verify_unrepaired_bytes 0
 is a state syncing || fail "a says $(value a state) of disks that differ"
-! ctl a move vm1 2>"$dir/out" || fail "the guest was moved to damaged disks"
-grep -q "disks to differ" "$dir/out" || fail "move: $(cat "$dir/out")"
-crash b
-await is a verify_state waiting
-above a verify_unrepaired_bytes 0 || fail "the difference is forgotten"
+verifies a 6 "verify: repaired" &
+ctl a set vm1 interval=100ms >/dev/null
+wait $!
 ctl a set vm1 interval=10ms >/dev/null
+await is a state protected
+same
+
+echo "a difference, and the order to repair it, outlast a crash of the backup"
+damage b 5000
+verifies a 1 "nothing was overwritten"
+await is a state syncing
+crash b
+above a verify_unrepaired_bytes 0 || fail "the difference is forgotten"
+ctl a source vm1 --config-dir "$dir/a" >/dev/null
 up b
-await is a verify_state idle
+await is a verify_unrepaired_bytes 0
 await is a state protected
 same
 
@@ -119,6 +143,23 @@ restart a
 restart b
 await is b verify_state idle
 await above b verify_completed_at $((EPOCHSECONDS + 1))
+
+echo "the primary's drive rots: the good data survive the schedule and restarts, and can be named"
+good=$(sha256sum <"$dir/a/disk")
+damage b 5064 # between the samples, or the restart finds it
+await is b unfit_kind disks-differ
+restart a
+restart b
+await is a verify_awaits_order true
+await is b unfit_kind disks-differ
+ctl b demote vm1 --end >/dev/null
+eventually "a is named" ctl a source vm1 --config-dir "$dir/a" >/dev/null
+eventually "the guest boots on a" ctl a start vm1 --peer-is-dead >/dev/null
+ctl a protect vm1 >/dev/null
+await is a verify_result equal
+await is a state protected
+same
+[ "$(sha256sum <"$dir/a/disk")" = "$good" ] || fail "the good data were overwritten"
 
 echo "shared disks"
 for n in a b; do

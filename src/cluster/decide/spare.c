@@ -116,7 +116,9 @@ static int64_t patience_s(struct turn *t)
 
 void ra_attend_spares(struct turn *t)
 {
-	bool awaits_administrator = t->s->protection_off || t->s->disks_conflict != NULL;
+	/* A backup whose disks differ may have the right ones. */
+	bool awaits_administrator = t->s->protection_off || t->s->disks_conflict != NULL ||
+				    t->s->unfit_kind == UNFIT_DISKS_DIFFER;
 	struct instance_notes *notes = &t->r.notes;
 
 	THEN(t, invite_holder);

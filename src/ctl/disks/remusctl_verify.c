@@ -262,6 +262,13 @@ static enum ctl_exit failure(const struct ctl *ctl, const struct verify_status *
 {
 	char n[32];
 
+	if (verify_awaits_order(s))
+		return set_err(
+			err, err_bytes, CTL_REFUSED,
+			"the disks differ in %s, and the VM is not protected; nothing was "
+			"overwritten, for either node's may be the wrong ones: 'remusctl status "
+			"%s' shows the places and the next step",
+			show_bytes((double)s->unrepaired_bytes, n, sizeof(n)), ctl->vm);
 	if (s->unrepaired_bytes > 0)
 		return set_err(err, err_bytes, CTL_REFUSED,
 			       "the disks differ in %s, which could "

@@ -163,6 +163,35 @@ static void rows_throttle(FILE *f, const json_t *s)
 	}
 }
 
+static void rows_places(FILE *f, const char *label, const json_t *places)
+{
+	const json_t *p;
+	char n[32];
+	size_t i;
+
+	json_array_foreach(places, i, p)
+		fprintf(f, "  %-10s disk%lld: within %s from byte %lld\n", i == 0 ? label : "",
+			show_num(p, "disk"), show_bytes((double)show_num(p, "bytes"), n, sizeof(n)),
+			show_num(p, "offset"));
+}
+
+static void rows_bad_places(FILE *f, const json_t *status)
+{
+	const json_t *v = json_object_get(status, "verify");
+	const char *vm = show_str(status, "vm");
+
+	rows_places(f, "unreadable", json_object_get(v, "unread"));
+	rows_places(f, "differing", json_object_get(v, "disputed"));
+	if (!json_is_true(json_object_get(v, "awaits_order")))
+		return;
+	fprintf(f, "  %-10s the cause is unknown, so neither node's data are overwritten\n", "");
+	fprintf(f, "  %-10s if the primary's are right: run 'remusctl source %s' there\n", "", vm);
+	fprintf(f, "  %-10s if the backup's are right: shut the guest down, run 'remusctl source %s' "
+		"there, and boot it\n", "", vm);
+	fprintf(f, "  %-10s if the primary fails first, the backup takes over with its own data\n",
+		"");
+}
+
 static void rows_epochs(FILE *f, const json_t *s)
 {
 	long long total = show_num(s, "sync_total_pages");
@@ -189,6 +218,7 @@ static void rows_epochs(FILE *f, const json_t *s)
 	row_disks(f, s);
 	if (show_verified(f, "  verified   ", s))
 		putc('\n', f);
+	rows_bad_places(f, s);
 }
 
 static void rows_traffic(FILE *f, const json_t *s)

@@ -73,7 +73,12 @@ static void on_said(void *ctx, unsigned int type, uint64_t number, const char *t
 		on_room(s);
 		standby_last_taken(s);
 		break;
-	case STORE_FRAME_FAILED: standby_disks_fail(s, text); break;
+	case STORE_FRAME_NEWS: disks_refresh(s->env->disks, NULL, NULL); break;
+	case STORE_FRAME_FAILED:
+		/* A bad block that the store has found must be known before the next link. */
+		disks_refresh(s->env->disks, NULL, NULL);
+		standby_disks_fail(s, text);
+		break;
 	default: standby_disks_fail(s, "the disk store sent an unexpected message");
 	}
 }

@@ -135,6 +135,7 @@ static void on_said(void *ctx, unsigned int type, uint64_t number, const char *t
 		sender_disks_copied(p->sender);
 		primary_pages_pass(p);
 		break;
+	case STORE_FRAME_NEWS: disks_refresh(p->env->disks, NULL, NULL); break;
 	case STORE_FRAME_FAILED: fail_link(p, text); break;
 	default: fail_link(p, "the disk store sent an unexpected message");
 	}

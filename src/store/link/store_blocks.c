@@ -130,17 +130,12 @@ static void read_ahead(const struct store *s, const struct block_reader *r)
 	}
 }
 
-/* The replica is damaged, or the primary's disk is.  A verification finds all of that. */
-static int fail_at(struct link *l, uint64_t place, const char *why)
+/* The store has recorded the place, so the VM is not protected until that is resolved. */
+static int fail_at(struct link *l, int rc, uint64_t place, const char *why)
 {
-	struct store *s = l->store;
-	int rc;
-
-	s->unguarded++;
-	rc = verify_note_unguarded(s);
 	return link_fail(l, rc, "disk %s at byte %" PRIu64 ": %s; the disks will be verified",
-			 s->config.disk[block_place_disk(place)].name, block_place_offset(place),
-			 why);
+			 l->store->config.disk[block_place_disk(place)].name,
+			 block_place_offset(place), why);
 }
 
 static int read_blocks(struct link *l, struct block_reader *r)
@@ -155,7 +150,7 @@ static int read_blocks(struct link *l, struct block_reader *r)
 				   block_place_offset(place), r->blocks[i],
 				   (end - i) * BLOCK_PAGE_BYTES);
 		if (rc != 0)
-			return fail_at(l, place, strerror(-rc));
+			return fail_at(l, rc, place, strerror(-rc));
 	}
 	return 0;
 }
@@ -171,6 +166,19 @@ static bool is_current(struct link *l)
 	return current;
 }
 
+/* Either node's disk may be damaged.  A verification reads the drive, so a block that is wrong only
+ * in the page cache has to leave the cache. */
+static int note_difference(struct link *l, uint64_t place)
+{
+	const unsigned int disk = block_place_disk(place);
+	const uint64_t at = block_place_offset(place);
+
+	(void)posix_fadvise(l->store->disk[disk].fd, (off_t)at, BLOCK_PAGE_BYTES,
+			    POSIX_FADV_DONTNEED);
+	return fail_at(l, verify_note_difference(l->store, place_range(disk, at, BLOCK_PAGE_BYTES)),
+		       place, "it differs from what the guest has read");
+}
+
 static int check_blocks(struct link *l, struct block_reader *r)
 {
 	if (!is_current(l))
@@ -179,7 +187,7 @@ static int check_blocks(struct link *l, struct block_reader *r)
 		const struct wanted *w = &r->wanted[i];
 
 		if (XXH3_64bits(r->blocks[i], BLOCK_PAGE_BYTES) != r->refs[w->ref].hash)
-			return fail_at(l, w->place, "it differs from what the guest has read");
+			return note_difference(l, w->place);
 		r->content[w->ref] = r->blocks[i];
 	}
 	return 0;

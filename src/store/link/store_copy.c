@@ -7,6 +7,7 @@
 #include "store_send.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 #include <sys/random.h>
 
@@ -16,6 +17,7 @@
 #include "store_faults.h"
 #include "store_priv.h"
 #include "util.h"
+#include "verify.h"
 
 #define FEW_BYTES (UINT64_C(16) << 20)
 #define SLOW_MS 1000 /* for a request to a disk */
@@ -61,6 +63,34 @@ void copy_begin(struct sending *x)
 	s->epochs.first = s->epochs.heard = 0;
 	s->epochs.copying = true;
 	s->epochs.link_state = STORE_LINK_COPYING;
+}
+
+/* A region goes as a whole, also the part of it that the guest has not written. */
+static int spare_disputed(struct sending *x, unsigned int disk, uint64_t at, uint64_t bytes)
+{
+	if (!verify_is_disputed(x->store, place_range(disk, at, bytes)))
+		return 0;
+	return link_fail(x->link, 0,
+			 "the disks differ, and either node's may be the wrong ones, so %s is not "
+			 "copied from byte %" PRIu64 " on: run 'remusctl source' on the right node; "
+			 "the backup lacks the newest writes",
+			 x->store->config.disk[disk].name, at);
+}
+
+int copy_check_disputes(struct sending *x)
+{
+	struct store *s = x->store;
+	int rc = 0;
+
+	if (x->plan.all && x->source.heard)
+		verify_note_blank(s, ~x->source.theirs.content);
+	for (unsigned int d = 0; d < s->config.disks; d++) {
+		uint64_t at = 0, bytes;
+
+		for (; rc == 0 && todo_next(s->epochs.todo[d], at, &at, &bytes); at += bytes)
+			rc = spare_disputed(x, d, at, bytes);
+	}
+	return rc;
 }
 
 /* ---- the new pair id ---- */
@@ -314,6 +344,8 @@ static int copy_pass(struct sending *x, uint64_t epoch)
 		while (rc == 0 && (left > 0 || todo_next(s->epochs.todo[d], p.at, &p.at, &left))) {
 			p.bytes = left;
 			rc = source_unchanged(x->link);
+			if (rc == 0)
+				rc = spare_disputed(x, d, p.at, left);
 			if (rc == 0)
 				rc = copy_piece(x, &p);
 			if (rc == 0 && epoch == STORE_NEWEST)

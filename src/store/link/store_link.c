@@ -142,15 +142,17 @@ static int run(struct link *l)
 	l->changes = (f.number & STORE_PEER_CHANGES) != 0;
 	l->progress = (f.number & STORE_PEER_PROGRESS) != 0;
 	l->streams = (f.number & STORE_PEER_STREAMS) != 0;
+	l->places = (f.number & STORE_PEER_PLACES) != 0;
 	l->takes = f.type == STORE_FRAME_TAKE;
 	l->number = ++links;
 	pthread_rwlock_unlock(&l->store->epochs.lock);
 	f.number &= ~STORE_PEER_ALL;
 	if (f.type == STORE_FRAME_SEND)
 		return link_send(l, f.number);
-	if (f.type == STORE_FRAME_TAKE)
-		return link_take(l, f.number);
-	return link_fail(l, 0, "the first message is neither SEND nor TAKE");
+	if (f.type != STORE_FRAME_TAKE)
+		return link_fail(l, 0, "the first message is neither SEND nor TAKE");
+	rc = verify_tell_places(l);
+	return rc == 0 ? link_take(l, f.number) : rc;
 }
 
 static void say_why(struct link *l, int rc)

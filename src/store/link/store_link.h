@@ -26,6 +26,7 @@ struct link {
 	bool changes; /* and those that change them */
 	bool progress; /* it tells and takes a progress */
 	bool streams; /* STORE_PEER_STREAMS */
+	bool places; /* STORE_PEER_PLACES */
 	uint64_t sync_failures; /* store_sync_failures() when it began */
 	bool takes;  /* this node is the backup */
 	uint64_t number; /* no other link has it; 0 until the first message */

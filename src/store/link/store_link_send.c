@@ -214,6 +214,8 @@ static int decide(struct sending *x, struct todo **todo)
 			      "a snapshot: a full resync follows");
 	if (rc == -EROFS)
 		return link_fail(x->link, 0, "cannot send the disks: no guest runs here");
+	if (rc == 0 && x->plan.direct)
+		rc = copy_check_disputes(x);
 	return rc == 0 ? link_put_number(x->link, STORE_FRAME_PLAN, x->plan.direct) :
 			 rc;
 }

@@ -61,6 +61,8 @@ int copy_send_marks(struct sending *x, enum word_what what, unsigned int disk,
 		    const struct todo *marks, uint64_t *digest);
 /* Takes part in the guest's writes from here on, with what the maps say. */
 void copy_begin(struct sending *x); /* `disks` is held, and `epochs` for writing */
+/* Fails the link if the copy would overwrite a disputed place (verify_state.h). */
+[[nodiscard]] int copy_check_disputes(struct sending *x);
 /* COPY: until little is left, or it does not get less. */
 int copy_while_running(struct sending *x, uint64_t *left);
 /* The rest, as of the end of this epoch, which was just sealed. */

@@ -8,7 +8,7 @@
 
 #include "store.h"
 
-#define STORE_ANSWER_MAX 2000
+#define STORE_ANSWER_MAX 3000
 
 /* One line without its end; the answer likewise. */
 void store_control_answer(struct store *s, const char *line,

@@ -74,25 +74,12 @@ static void notice_unguarded(struct store *s)
 	struct verifier *v = s->verifier;
 	uint64_t count = s->unguarded;
 
-	if (count != v->unguarded) {
-		verify_doubt(&v->state);
+	if (count != v->unguarded)
 		want(v, VERIFY_WANT_OWED);
-	}
 	v->unguarded = count;
 }
 
-void verify_notice_suspect(struct store *s)
-{
-	struct verifier *v = s->verifier;
-	bool suspect = s->accepting.suspect;
-
-	if (v->was_suspect && !suspect)
-		v->state.flags &= ~(uint64_t)VERIFY_SELF_DAMAGED;
-	v->was_suspect = suspect;
-}
-
-/* The batches under way are void, and the next one begins at the cursor. */
-static void rewind_batches(struct verifier *v)
+void verify_rewind(struct verifier *v)
 {
 	v->generation++;
 	v->next = v->state.cursor;
@@ -106,7 +93,7 @@ static void hear_backup(struct verifier *v, uint64_t link)
 		verify_meet(&v->state, &v->heard, v->copied_all);
 		v->link = link;
 		v->peer_token = v->retry_ms = 0;
-		rewind_batches(v);
+		verify_rewind(v);
 	}
 	if (v->heard_token != v->peer_token) {
 		if ((v->heard.flags & VERIFY_WANT_REQUESTED) != 0)
@@ -115,6 +102,35 @@ static void hear_backup(struct verifier *v, uint64_t link)
 			verify_want(&v->state, VERIFY_WANT_OWED);
 	}
 	v->peer_token = v->heard_token;
+}
+
+/* The backup asks for a pass on account of what only it knows.  It waits for the end of one that
+ * runs, or each new finding would send that one back to the start. */
+static void tend_backup(struct verifier *v, const struct verify_peer *peer)
+{
+	const bool is_idle = (v->state.flags & (VERIFY_RUNNING | VERIFY_WANTS)) == 0;
+
+	if (v->backup_link != peer->link) {
+		v->backup_link = peer->link;
+		v->retry_ms = 0;
+		if (!peer->places && places_count(&v->state.disputed) > 0)
+			want(v, VERIFY_WANT_OWED);
+	}
+	if (is_idle && places_count(&v->state.unread) > 0 && now_boot_ms() >= v->retry_ms) {
+		v->retry_ms = now_boot_ms() + VERIFY_RETRY_MS;
+		want(v, VERIFY_WANT_OWED);
+	}
+}
+
+/* A primary of version 0.5.0 takes no places, so they stay until its pass for them has ended. */
+static void hear_primary(struct verifier *v, const struct verify_peer *peer)
+{
+	const struct verify_places own = v->state.disputed;
+
+	verify_adopt(&v->state, &v->heard, v->heard_token == v->token);
+	if (!peer->places && (v->heard.flags & (VERIFY_OWED | VERIFY_WANT_OWED)) != 0)
+		places_add_all(&v->state.disputed, &own);
+	v->primary_is_named = v->heard.named != 0;
 }
 
 /* It only has to differ from every other pass of these disks. */
@@ -130,16 +146,19 @@ static void decide(struct store *s, const struct verify_peer *peer)
 	struct verifier *v = s->verifier;
 
 	notice_unguarded(s);
-	verify_notice_suspect(s);
+	if (peer->link != 0 && peer->backup)
+		tend_backup(v, peer);
+	else
+		v->primary_is_named = false;
 	if (v->link != 0 && v->link != peer->link) {
 		v->link = 0;
-		rewind_batches(v);
+		verify_rewind(v);
 	}
 	if (peer->link != 0 && v->heard_link == peer->link &&
 	    (peer->backup || v->sending_link == peer->link)) {
 		v->heard_link = 0;
 		if (peer->backup)
-			verify_adopt(&v->state, &v->heard, v->heard_token == v->token);
+			hear_primary(v, peer);
 		else
 			hear_backup(v, peer->link);
 	}
@@ -148,12 +167,12 @@ static void decide(struct store *s, const struct verify_peer *peer)
 	if (v->link == 0 || v->total == 0 ||
 	    (!v->resized &&
 	     !verify_must_begin(&v->state, v->total, s->config.verify_every_s, (uint64_t)time(NULL),
-				!s->accepting.suspect && verify_may_repair(&v->state) &&
-					now_boot_ms() >= v->retry_ms)))
+				!s->accepting.suspect && now_boot_ms() >= v->retry_ms)))
 		return;
 	v->resized = false;
+	v->retry_ms = now_boot_ms() + VERIFY_RETRY_MS;
 	verify_begin(&v->state, new_pass(v), v->total);
-	rewind_batches(v);
+	verify_rewind(v);
 }
 
 /* ---- the thread ---- */
@@ -170,11 +189,39 @@ static bool is_news(const struct report *now, const struct report *sent, bool ba
 		(!backup && memcmp(&now->state, &sent->state, sizeof(now->state)) != 0));
 }
 
+/* The backup has told its places when the link began. */
+static bool send_report(struct store *s, const struct verify_peer *peer, const struct report *r)
+{
+	uint8_t places[VERIFY_PLACES_FRAME_BYTES], state[VERIFY_STATE_FRAME_BYTES];
+
+	if (peer->places && !peer->backup &&
+	    !verify_send(s, r->link, places,
+			 verify_put_places(places, &r->state.disputed, r->state.named != 0)))
+		return false;
+	return verify_send(s, r->link, state, verify_put_state(state, &r->state, r->token));
+}
+
+/* What decides remusd's verdict (vm_verify.c), as bits. */
+static unsigned int faults_of(const struct verify_state *st)
+{
+	return (verify_unrepaired(st) > 0) | (places_count(&st->disputed) > 0) << 1 |
+	       (places_count(&st->unread) > 0) << 2;
+}
+
+/* remusd polls only once a second, and would say "protected" meanwhile. */
+static void tell_remusd(struct store *s, const struct verify_peer *peer, unsigned int faults)
+{
+	uint8_t frame[STORE_FRAME_SMALL_MAX];
+
+	if (peer->places && faults != s->verifier->told_faults &&
+	    verify_send(s, peer->link, frame, store_frame_put(frame, STORE_FRAME_NEWS, 0)))
+		s->verifier->told_faults = faults;
+}
+
 static void step(struct store *s, struct report *sent)
 {
 	struct verifier *v = s->verifier;
 	const struct verify_peer peer = verify_peer(s);
-	uint8_t frame[VERIFY_STATE_FRAME_BYTES];
 	struct report now;
 
 	pthread_mutex_lock(&v->mutex);
@@ -182,10 +229,10 @@ static void step(struct store *s, struct report *sent)
 	now = peer.backup ? (struct report){ peer.link, v->token, v->state } :
 			    (struct report){ v->link, v->peer_token, v->state };
 	pthread_mutex_unlock(&v->mutex);
+	tell_remusd(s, &peer, faults_of(&now.state));
 	/* A failure is logged and retried; the other node's copy is all the more useful then. */
 	(void)verify_save(s);
-	if (is_news(&now, sent, peer.backup) &&
-	    verify_send(s, now.link, frame, verify_put_state(frame, &now.state, now.token)))
+	if (is_news(&now, sent, peer.backup) && send_report(s, &peer, &now))
 		*sent = now;
 }
 
@@ -229,9 +276,58 @@ int verify_note_named(struct store *s)
 		return 0;
 	pthread_mutex_lock(&v->mutex);
 	notice_unguarded(s);
-	v->state.flags &= ~(uint64_t)VERIFY_IN_DOUBT;
+	verify_name(&v->state);
+	v->token++;
+	verify_wake(v);
 	pthread_mutex_unlock(&v->mutex);
 	return verify_save(s);
+}
+
+void verify_dispute(struct store *s, struct place_range r)
+{
+	struct verifier *v = s->verifier;
+
+	if (v == nullptr)
+		return;
+	pthread_mutex_lock(&v->mutex);
+	places_add(&v->state.disputed, r);
+	v->token++; /* a state that the primary has sent before does not replace it */
+	verify_wake(v);
+	pthread_mutex_unlock(&v->mutex);
+}
+
+int verify_note_difference(struct store *s, struct place_range r)
+{
+	verify_dispute(s, r);
+	return s->verifier == nullptr ? 0 : verify_save(s);
+}
+
+bool verify_is_disputed(struct store *s, struct place_range r)
+{
+	struct verifier *v = s->verifier;
+	bool disputed;
+
+	if (v == nullptr)
+		return false;
+	pthread_mutex_lock(&v->mutex);
+	disputed = v->state.named == 0 && places_overlap(&v->state.disputed, r);
+	pthread_mutex_unlock(&v->mutex);
+	return disputed;
+}
+
+void verify_note_blank(struct store *s, uint32_t disks)
+{
+	struct verifier *v = s->verifier;
+
+	if (v == nullptr)
+		return;
+	pthread_mutex_lock(&v->mutex);
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
+		if ((disks >> i & 1) != 0)
+			places_remove(&v->state.disputed,
+				      (struct place_range){ block_place(i, 0),
+							    block_place(i + 1, 0) });
+	pthread_mutex_unlock(&v->mutex);
 }
 
 /* A pass counts positions over all disks, so one that runs begins anew. */
@@ -247,7 +343,7 @@ void verify_resize(struct store *s, unsigned int disk, uint64_t bytes)
 	pthread_mutex_lock(&v->mutex);
 	v->total += bytes - s->disk[disk].bytes;
 	s->disk[disk].bytes = bytes;
-	rewind_batches(v);
+	verify_rewind(v);
 	v->next = v->total;
 	v->resized = (v->state.flags & VERIFY_RUNNING) != 0;
 	verify_wake(v);
@@ -294,9 +390,9 @@ void verify_status(struct store *s, struct verify_status *out)
 {
 	struct verifier *v = s->verifier;
 	const struct verify_peer peer = verify_peer(s);
-	uint64_t now = (uint64_t)time(NULL);
+	uint64_t now = (uint64_t)time(NULL), unrepaired;
 	struct verify_state st;
-	bool suspect;
+	bool named, suspect;
 
 	*out = (struct verify_status){ 0 };
 	if (v == NULL)
@@ -304,8 +400,10 @@ void verify_status(struct store *s, struct verify_status *out)
 	pthread_mutex_lock(&v->mutex);
 	notice_unguarded(s);
 	st = v->state;
+	named = peer.backup ? v->primary_is_named : st.named != 0;
 	pthread_mutex_unlock(&v->mutex);
-	suspect = s->accepting.suspect || (!verify_may_repair(&st) && verify_unrepaired(&st) > 0);
+	suspect = s->accepting.suspect || (!named && places_count(&st.disputed) > 0);
+	unrepaired = min_u64(verify_unrepaired(&st), v->total);
 	*out = (struct verify_status){
 		.phase = (st.flags & (VERIFY_RUNNING | VERIFY_WANTS)) == 0 ? VERIFY_PHASE_IDLE :
 			 peer.link == 0					   ? VERIFY_PHASE_WAITING :
@@ -314,12 +412,15 @@ void verify_status(struct store *s, struct verify_status *out)
 									peer.obstacle,
 		.done_bytes = (st.flags & VERIFY_WANTS) != 0 ? 0 : st.cursor,
 		.total_bytes = st.total != 0 ? st.total : v->total,
-		.differed_bytes = st.differed,
+		.differed_bytes = max_u64(st.differed, unrepaired),
 		.unreadable_bytes = st.unreadable,
-		.unrepaired_bytes = verify_unrepaired(&st),
+		.unrepaired_bytes = unrepaired,
 		.repaired_bytes = st.repaired,
 		.completed_at = st.completed_at,
 		.due_at = verify_due_at(&st, s->config.verify_every_s, now),
+		.named = named,
+		.disputed = st.disputed,
+		.unread = st.unread,
 	};
 }
 
@@ -332,6 +433,7 @@ static struct verifier *verifier_new(void)
 		return NULL;
 	v->file.fd = -1;
 	v->generation = v->token = 1;
+	v->unread_since_ns = now_mono_ns();
 	pthread_mutex_init(&v->saving, NULL);
 	pthread_mutex_init(&v->claiming, NULL);
 	pthread_mutex_init(&v->mutex, NULL);

@@ -7,7 +7,7 @@
  *
  * Threads of its own do the reading, so no epoch waits for it.  A repair travels as writes of an
  * epoch to the backup alone, and counts when a new comparison has confirmed it.
- * verify_batch.h compares, verify_state.h remembers.
+ * verify_batch.h compares; verify_state.h remembers, and says what may be overwritten.
  *
  * Shared disks have no verifier: every function here is allowed, and verifies nothing.
  */
@@ -30,9 +30,20 @@ int verify_request(struct store *s, char *err, size_t err_bytes);
 void verify_status(struct store *s, struct verify_status *out);
 /* Makes durable now what `unguarded` says; else that takes up to a second.  0 or -errno. */
 int verify_note_unguarded(struct store *s);
-/* An administrator has named these disks as the source: they are in doubt no more.  0 or -errno. */
+/* An administrator has named these disks as the source: the next pass repairs from them.  0 or
+ * -errno. */
 int verify_note_named(struct store *s);
+/* The backup has other data than the guest has read.  Durable; 0 or -errno. */
+[[nodiscard]] int verify_note_difference(struct store *s, struct place_range r);
 /* ---- from any thread, with any locks ---- */
+/* The two nodes differ in this range.  It is saved within a second. */
+void verify_dispute(struct store *s, struct place_range r);
+/* A read of this range has failed. */
+void verify_note_unread(struct store *s, struct place_range r);
+/* Whether a resync must leave this range of the backup's disks alone. */
+[[nodiscard]] bool verify_is_disputed(struct store *s, struct place_range r);
+/* A bit for each disk that is blank on the backup, and gets a full resync: nothing is to lose. */
+void verify_note_blank(struct store *s, uint32_t disks);
 /* Another disk has this number; `direct` reads it with O_DIRECT, or is -1. */
 void verify_reopen(struct store *s, unsigned int disk, int direct);
 /* Sets the size that the store serves of a disk; shared disks too. */
@@ -42,6 +53,8 @@ void verify_resize(struct store *s, unsigned int disk, uint64_t bytes);
 bool verify_is_current(struct store *s);
 
 /* ---- from a link's thread ---- */
+/* The backup, before anything else: the primary plans its resync by this.  As link_put(). */
+[[nodiscard]] int verify_tell_places(struct link *l);
 /* A frame for which verify_msg_type() is not 0.  0 or -EBADMSG. */
 int verify_hear(struct link *l, const struct store_frame *f);
 /* The primary, before the writes of an epoch: fn gets the repairs that are ready.  `copied_all`:

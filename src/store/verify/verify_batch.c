@@ -65,15 +65,23 @@ static struct sectors whole(const struct verify_batch *b)
 	return part(b, 0, b->bytes);
 }
 
+static struct place_range range_of(const struct verify_batch *b, struct sectors s)
+{
+	return place_range(b->disk, b->offset + s.from * SECTOR, (s.to - s.from) * SECTOR);
+}
+
 /* ---- rounds ---- */
-void batch_begin(struct verify_batch *b, unsigned int disk, uint64_t offset, uint64_t bytes)
+void batch_begin(struct verify_batch *b, unsigned int disk, uint64_t offset, uint64_t bytes,
+		 bool named)
 {
 	b->disk = disk;
 	b->offset = offset;
 	b->bytes = bytes;
 	b->rounds = 0;
 	b->repaired = false;
+	b->named = named;
 	b->unreadable = 0;
+	b->unread = b->disputed = (struct verify_places){};
 	set(b->doubt, whole(b));
 	clear(b->bad, whole(b));
 }
@@ -120,6 +128,7 @@ void batch_judge(struct verify_batch *b, const struct verify_ask *a, const uint6
 
 		if (unreadable && !b->repaired) {
 			b->unreadable += count_bytes(b->doubt, s);
+			places_add(&b->unread, range_of(b, s));
 		} else if (unreadable || ours[n] != theirs[n]) {
 			if (any(b->written, s)) {
 				EACH_WORD(i, s)
@@ -127,6 +136,8 @@ void batch_judge(struct verify_batch *b, const struct verify_ask *a, const uint6
 				continue;
 			}
 			set(b->bad, s);
+			if (theirs[n] != VERIFY_UNREADABLE)
+				places_add(&b->disputed, range_of(b, s));
 		}
 		clear(b->doubt, s);
 	}
@@ -137,11 +148,26 @@ uint64_t batch_bad_bytes(const struct verify_batch *b)
 	return count_bytes(b->bad, whole(b));
 }
 
+uint64_t batch_first_bad(const struct verify_batch *b)
+{
+	uint64_t at = 0;
+
+	while (at < b->bytes && !any(b->bad, part(b, at, SECTOR)))
+		at += SECTOR;
+	return b->offset + at;
+}
+
 /* ---- repair ---- */
-size_t batch_next_bad(const struct verify_batch *b, uint64_t *at)
+/* The one rule for what verification may overwrite. */
+static bool is_to_repair(const struct verify_batch *b, struct sectors s)
+{
+	return any(b->bad, s) && (b->named || !places_overlap(&b->disputed, range_of(b, s)));
+}
+
+size_t batch_next_repair(const struct verify_batch *b, uint64_t *at)
 {
 	for (; *at < b->bytes; *at += UNIT)
-		if (any(b->bad, part(b, *at, UNIT)))
+		if (is_to_repair(b, part(b, *at, UNIT)))
 			return (size_t)min_u64(UNIT, b->bytes - *at);
 	return 0;
 }
@@ -156,7 +182,7 @@ static enum repair repair_of(const struct verify_batch *b, uint64_t at, const ui
 	const uint8_t *block = data + i / BLOCK * BLOCK;
 	size_t n = (size_t)min_u64(BLOCK, bytes - i / BLOCK * BLOCK);
 
-	if (!any(b->bad, s) || any(b->written, s))
+	if (!is_to_repair(b, s) || any(b->written, s))
 		return SKIP;
 	return is_all_zero(block, n) ? ZEROES : DATA;
 }
@@ -191,6 +217,7 @@ void batch_recheck(struct verify_batch *b)
 	EACH_WORD(i, s)
 		b->doubt[i] = b->bad[i] & mask(s, i);
 	clear(b->bad, s);
+	b->disputed = (struct verify_places){};
 	b->rounds = 0;
 	b->repaired = true;
 }

@@ -12,6 +12,9 @@
  *
  * Units shrink from 64 KiB to 4 KiB to a sector, so a guest cannot keep a range in doubt.
  *
+ * A bad sector that the backup can read is disputed (verify_state.h), and is repaired only if the
+ * primary's disks are `named`.
+ *
  * Pure, no locks.
  */
 #ifndef REMUS_VERIFY_BATCH_H
@@ -26,13 +29,17 @@ struct verify_batch {
 	unsigned int disk;
 	uint64_t offset, bytes;
 	unsigned int rounds;
-	bool repaired;	     /* this is the comparison after a repair */
-	uint64_t unreadable; /* bytes, on the primary */
+	bool repaired; /* this is the comparison after a repair */
+	bool named;
+	uint64_t unreadable;	     /* bytes, on the primary, */
+	struct verify_places unread; /* in these places */
+	struct verify_places disputed;
 	uint64_t doubt[VERIFY_MAP_WORDS], bad[VERIFY_MAP_WORDS], written[VERIFY_MAP_WORDS];
 };
 
 /* Whole sectors, at most VERIFY_SPAN_MAX.  All of it is in doubt. */
-void batch_begin(struct verify_batch *b, unsigned int disk, uint64_t offset, uint64_t bytes);
+void batch_begin(struct verify_batch *b, unsigned int disk, uint64_t offset, uint64_t bytes,
+		 bool named);
 /* The next round, but for its id and epoch; forgets `written`.  False: no doubt is left. */
 bool batch_ask(struct verify_batch *b, struct verify_ask *out);
 /* Any range of any disk. */
@@ -40,11 +47,13 @@ void batch_written(struct verify_batch *b, unsigned int disk, uint64_t offset, u
 void batch_judge(struct verify_batch *b, const struct verify_ask *a, const uint64_t *ours,
 		 const uint64_t *theirs);
 uint64_t batch_bad_bytes(const struct verify_batch *b);
+/* The offset of the first bad sector on the disk; there is one. */
+uint64_t batch_first_bad(const struct verify_batch *b);
 
-/* The first unit of 64 KiB with a bad sector, at or after *at (from `offset`).  Returns its
+/* The first unit of 64 KiB with a sector to repair, at or after *at (from `offset`).  Returns its
  * bytes; 0: there is none. */
-size_t batch_next_bad(const struct verify_batch *b, uint64_t *at);
-/* The writes that repair such a unit from `data`: its bad sectors that were not written.  Zeroes
+size_t batch_next_repair(const struct verify_batch *b, uint64_t *at);
+/* The writes that repair such a unit from `data`: those sectors, unless they were written.  Zeroes
  * come as EXTENT_TRIM.  0, or what fn returned. */
 int batch_repair(const struct verify_batch *b, uint64_t at, const uint8_t *data, size_t bytes,
 		 run_fn *fn, void *ctx);

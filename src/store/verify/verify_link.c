@@ -29,7 +29,8 @@ struct verify_peer verify_peer(struct store *s)
 		p.obstacle = VERIFY_RESYNC;
 	else
 		p = (struct verify_peer){ .link = s->epochs.link->number,
-					  .backup = s->epochs.link->takes };
+					  .backup = s->epochs.link->takes,
+					  .places = s->epochs.link->places };
 	pthread_rwlock_unlock(&s->epochs.lock);
 	return p;
 }
@@ -93,6 +94,22 @@ bool verify_await_settled(struct store *s, uint64_t link, uint64_t epoch)
 	return alive;
 }
 
+int verify_tell_places(struct link *l)
+{
+	struct verifier *v = l->store->verifier;
+	uint8_t frame[VERIFY_PLACES_FRAME_BYTES];
+	struct disk_summary ours;
+	size_t bytes;
+
+	if (v == nullptr || !l->places || !store_summary(l->store, &ours))
+		return 0;
+	verify_note_blank(l->store, disks_unknown(&ours) & ~ours.content);
+	pthread_mutex_lock(&v->mutex);
+	bytes = verify_put_places(frame, &v->state.disputed, false);
+	pthread_mutex_unlock(&v->mutex);
+	return link_put(l, frame, bytes);
+}
+
 /* ---- what arrives; `mutex` is held ---- */
 static int hear_ask(struct link *l, struct verify_worker *w, const struct store_frame *f)
 {
@@ -113,9 +130,35 @@ static int hear_state(struct link *l, struct verifier *v, const struct store_fra
 {
 	int rc = verify_get_state(f, &v->heard, &v->heard_token);
 
+	if (rc == 0 && !l->places)
+		verify_assume_places(&v->heard);
+	else if (rc == 0 && l->takes)
+		v->heard.disputed = v->heard_places;
+	v->heard.named = l->places && l->takes && v->heard_named;
 	v->heard_link = rc == 0 ? l->number : 0;
 	verify_wake(v);
 	return rc;
+}
+
+static int hear_places(struct link *l, struct verifier *v, const struct store_frame *f)
+{
+	struct verify_places places;
+	const int rc = verify_get_places(f, &places, &v->heard_named);
+
+	if (rc != 0)
+		return rc;
+	if (l->takes) {
+		v->heard_places = places;
+		return 0;
+	}
+	/* A batch of the previous link may have compared these places before they went wrong. */
+	if (v->link != l->number) {
+		v->link = 0;
+		verify_rewind(v);
+	}
+	places_add_all(&v->state.disputed, &places);
+	verify_wake(v);
+	return 0;
 }
 
 int verify_hear(struct link *l, const struct store_frame *f)
@@ -131,6 +174,8 @@ int verify_hear(struct link *l, const struct store_frame *f)
 	pthread_mutex_lock(&v->mutex);
 	if (type == VERIFY_MSG_STATE)
 		rc = hear_state(l, v, f);
+	else if (type == VERIFY_MSG_PLACES && l->places)
+		rc = hear_places(l, v, f);
 	else if (type == VERIFY_MSG_ASK && l->takes)
 		rc = hear_ask(l, w, f);
 	else if (type == VERIFY_MSG_DIGESTS && !l->takes)

@@ -39,7 +39,7 @@ unsigned int verify_msg_type(const struct store_frame *f)
 {
 	unsigned int what = f->type == STORE_FRAME_STATE ? f->payload[0] : 0;
 
-	return what >= VERIFY_MSG_ASK && what <= VERIFY_MSG_STATE ? what : 0;
+	return what >= VERIFY_MSG_ASK && what <= VERIFY_MSG_PLACES ? what : 0;
 }
 
 uint64_t verify_msg_id(const struct store_frame *f)
@@ -135,4 +135,28 @@ int verify_get_state(const struct store_frame *f, struct verify_state *out, uint
 		return -EBADMSG;
 	*token = verify_msg_id(f);
 	return verify_state_get(f->payload + HEAD_BYTES, out);
+}
+
+size_t verify_put_places(uint8_t buf[VERIFY_PLACES_FRAME_BYTES], const struct verify_places *p,
+			 bool named)
+{
+	uint8_t *at = buf + REST_AT;
+
+	for (size_t i = 0; i < PLACES_MAX; i++)
+		at = put64(put64(at, p->range[i].from), p->range[i].to);
+	return put_head(buf, at, VERIFY_MSG_PLACES, named);
+}
+
+int verify_get_places(const struct store_frame *f, struct verify_places *out, bool *named)
+{
+	if (f->payload_bytes != HEAD_BYTES + sizeof(*out) ||
+	    get64(f->payload) != VERIFY_MSG_PLACES || verify_msg_id(f) > 1)
+		return -EBADMSG;
+	*named = verify_msg_id(f) == 1;
+	for (size_t i = 0; i < PLACES_MAX; i++) {
+		const uint8_t *at = f->payload + HEAD_BYTES + i * sizeof(out->range[0]);
+
+		out->range[i] = (struct place_range){ get64(at), get64(at + 8) };
+	}
+	return places_are_valid(out) ? 0 : -EBADMSG;
 }

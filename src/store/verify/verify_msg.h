@@ -16,6 +16,7 @@ enum verify_msg_type {
 	VERIFY_MSG_ASK = 16,	 /* the primary: digest these units */
 	VERIFY_MSG_DIGESTS = 17, /* the backup's reply */
 	VERIFY_MSG_STATE = 18,	 /* both */
+	VERIFY_MSG_PLACES = 19,	 /* both, with STORE_PEER_PLACES */
 };
 
 #define VERIFY_SECTOR_LOG2 9u
@@ -51,11 +52,19 @@ size_t verify_put_digests(uint8_t *buf, const struct verify_digests *d, size_t u
 size_t verify_put_state(uint8_t buf[VERIFY_STATE_FRAME_BYTES], const struct verify_state *v,
 			uint64_t token);
 
+/* The disputed places, and whether the sender's disks are named. */
+constexpr size_t VERIFY_PLACES_FRAME_BYTES =
+	STORE_FRAME_HEADER_BYTES + 16 + sizeof(struct verify_places);
+size_t verify_put_places(uint8_t buf[VERIFY_PLACES_FRAME_BYTES], const struct verify_places *p,
+			 bool named);
+
 /* The id of an ASK or of DIGESTS; 0: the frame is too short. */
 uint64_t verify_msg_id(const struct store_frame *f);
 /* After an error *out is undefined.  The caller checks that the range is one of its disks. */
 int verify_get_ask(const struct store_frame *f, struct verify_ask *out);
 int verify_get_digests(const struct store_frame *f, struct verify_digests *out);
 int verify_get_state(const struct store_frame *f, struct verify_state *out, uint64_t *token);
+[[nodiscard]] int verify_get_places(const struct store_frame *f, struct verify_places *out,
+				    bool *named);
 
 #endif

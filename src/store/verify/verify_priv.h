@@ -5,6 +5,7 @@
  *	verify.c		its life; the thread that schedules, saves and reports
  *	verify_link.c		the link: what arrives, what is sent, the epochs that pass by
  *	verify_worker.c		the threads that read: a batch each, on either node
+ *	verify_unread.c		what this node has failed to read
  *
  * `mutex` is taken last, and nothing blocks under it.  `saving` and `claiming` come before it.
  */
@@ -21,6 +22,8 @@
 #define VERIFY_WORKERS 3u
 /* Of 64 KiB, with one epoch: its output waits for them. */
 #define VERIFY_REPAIR_UNITS 32u
+/* Between two passes for a fault that stays. */
+constexpr uint64_t VERIFY_RETRY_MS = UINT64_C(3600) * 1000;
 
 enum repair_step { REPAIR_NONE, REPAIR_READY, REPAIR_SENDING };
 
@@ -57,6 +60,7 @@ struct verify_peer {
 	uint64_t link;		       /* its number; 0: it is of no use, */
 	enum verify_obstacle obstacle; /* for this reason */
 	bool backup;		       /* this node is */
+	bool places;		       /* the peer knows VERIFY_MSG_PLACES */
 };
 
 struct verifier {
@@ -65,6 +69,7 @@ struct verifier {
 	struct disk_file file;
 	pthread_t thread;
 	bool started;
+	unsigned int told_faults; /* that thread's own */
 
 	pthread_mutex_t saving;
 	struct verify_state saved;
@@ -82,17 +87,22 @@ struct verifier {
 	/* The newest VERIFY_MSG_STATE: */
 	struct verify_state heard;
 	uint64_t heard_link, heard_token; /* heard_link 0: it was dealt with */
+	/* The primary's newest VERIFY_MSG_PLACES, which goes with its next state: */
+	struct verify_places heard_places;
+	bool heard_named;
+	bool primary_is_named; /* as of the state that this backup has adopted */
+	uint64_t backup_link;  /* the newest on which this node was the backup */
+	uint64_t retry_ms;     /* when a known fault may start the next pass */
+	uint64_t unread_since_ns, reread_ns;
 	/* The primary: */
 	uint64_t link;	     /* on which the backup's state has come; 0: none */
 	uint64_t peer_token; /* what it has taken on */
 	uint64_t generation; /* of the batches under way */
 	uint64_t next;	     /* the position of the next batch */
 	uint64_t open;	     /* bytes that they have found to differ */
-	uint64_t retry_ms;   /* of what a pass has left */
 	uint64_t sending_link, sending_epoch;
 	bool copied_all;
 	bool resized; /* while a pass ran */
-	bool was_suspect;
 	_Atomic unsigned int watchers;
 	uint64_t pace_ns; /* when the next read may begin */
 
@@ -103,8 +113,8 @@ struct verifier {
 /* `state`, if the file has another one.  0, or -errno, which is logged. */
 int verify_save(struct store *s);
 void verify_wake(struct verifier *v); /* its thread; `mutex` is held */
-/* An operator who has named this node the source has overruled VERIFY_SELF_DAMAGED; `mutex`. */
-void verify_notice_suspect(struct store *s);
+/* The batches under way are void, and the next one begins at the cursor.  `mutex` is held. */
+void verify_rewind(struct verifier *v);
 void verify_wait_until(struct verifier *v, uint64_t mono_ns); /* for `changed` */
 void verify_say(const struct store *s, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
@@ -113,6 +123,11 @@ struct verify_peer verify_peer(struct store *s);
 /* Both wait, and return false if that link has ended. */
 bool verify_send(struct store *s, uint64_t link, const uint8_t *frame, size_t bytes);
 bool verify_await_settled(struct store *s, uint64_t link, uint64_t epoch);
+
+/* ---- verify_unread.c: `mutex` is held ---- */
+void verify_add_unread(struct verifier *v, struct place_range r);
+/* Tries the first unread place, and sets `reread_ns`.  Releases `mutex` meanwhile. */
+void verify_reread(struct verify_worker *w);
 
 /* ---- verify_worker.c ---- */
 int verify_worker_init(struct verify_worker *w, struct store *s, unsigned int number);

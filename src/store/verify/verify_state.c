@@ -14,8 +14,9 @@
 #define MEMBERS (VERIFY_STATE_BYTES / sizeof(uint64_t))
 #define NUMBER_MAX (UINT64_C(1) << 60) /* sums do not overflow */
 #define CLOCK_SLACK_S 86400u
-#define DAMAGED ((uint64_t)(VERIFY_PEER_DAMAGED | VERIFY_SELF_DAMAGED))
-#define IN_DOUBT ((uint64_t)VERIFY_IN_DOUBT)
+#define LABEL_BYTES (sizeof(struct verify_state) - VERIFY_STATE_BYTES)
+
+static_assert(LABEL_BYTES <= SLOT_LABEL_NUMBERS_MAX * sizeof(uint64_t));
 
 /* ---- bytes ---- */
 void verify_state_put(uint8_t out[VERIFY_STATE_BYTES], const struct verify_state *v)
@@ -23,7 +24,6 @@ void verify_state_put(uint8_t out[VERIFY_STATE_BYTES], const struct verify_state
 	uint64_t n[MEMBERS];
 
 	memcpy(n, v, sizeof(n));
-	n[offsetof(struct verify_state, flags) / sizeof(n[0])] &= ~IN_DOUBT;
 	for (size_t i = 0; i < MEMBERS; i++)
 		n[i] = htole64(n[i]);
 	memcpy(out, n, sizeof(n));
@@ -39,6 +39,7 @@ int verify_state_get(const uint8_t in[VERIFY_STATE_BYTES], struct verify_state *
 		if (n[i] > NUMBER_MAX && i != offsetof(struct verify_state, pass) / sizeof(n[0]))
 			return -EBADMSG;
 	}
+	*out = (struct verify_state){};
 	memcpy(out, n, sizeof(n));
 	if ((out->flags & ~VERIFY_FLAGS) != 0 || out->cursor > out->total || out->cursor % 512 != 0)
 		return -EBADMSG;
@@ -56,11 +57,23 @@ static uint64_t slot_sum(const struct slot *s)
 	return htole64(XXH3_64bits(s, offsetof(struct slot, sum)));
 }
 
+static int load_label(const struct store_file *f, uint64_t count, struct verify_state *v)
+{
+	struct verify_state labelled = *v;
+	const int rc = slot_label_read(&(struct slot_place){ f, count, sizeof(struct slot) },
+				       (uint8_t *)&labelled + VERIFY_STATE_BYTES, LABEL_BYTES);
+
+	if (rc == 1 && places_are_valid(&labelled.disputed) && places_are_valid(&labelled.unread))
+		*v = labelled;
+	else
+		verify_assume_places(v);
+	return rc;
+}
+
 int verify_state_load(const struct store_file *f, uint64_t now, struct verify_state *out,
 		      uint64_t *count)
 {
 	static const struct slot empty;
-	uint64_t doubt = 0;
 	bool damaged = false;
 	int rc = store_file_sync(f);
 
@@ -82,9 +95,7 @@ int verify_state_load(const struct store_file *f, uint64_t now, struct verify_st
 		}
 	}
 	if (rc == 0 && *count != 0)
-		rc = slot_label_read(&(struct slot_place){ f, *count, sizeof(struct slot) }, &doubt,
-				     sizeof(doubt));
-	out->flags |= doubt & IN_DOUBT;
+		rc = load_label(f, *count, out);
 	if (damaged)
 		out->flags |= VERIFY_WANT_OWED;
 	return rc < 0 ? rc : 0;
@@ -94,12 +105,11 @@ int verify_state_save(const struct store_file *f, const struct verify_state *v, 
 {
 	struct slot s = { .magic = htole64(MAGIC), .count = htole64(*count + 1) };
 	const struct slot_place place = { f, *count + 1, sizeof(s) };
-	const uint64_t doubt = v->flags & IN_DOUBT;
 	int rc;
 
 	verify_state_put(s.state, v);
 	s.sum = slot_sum(&s);
-	rc = slot_label_write(&place, &s, &doubt, sizeof(doubt));
+	rc = slot_label_write(&place, &s, (const uint8_t *)v + VERIFY_STATE_BYTES, LABEL_BYTES);
 	if (rc == 0)
 		rc = store_file_sync(f);
 	if (rc == 0)
@@ -108,21 +118,27 @@ int verify_state_save(const struct store_file *f, const struct verify_state *v, 
 }
 
 /* ---- which disks are right ---- */
-void verify_doubt(struct verify_state *v)
+/* What passes have found.  A place that the guest's read has shown is not counted before that. */
+static uint64_t counted(const struct verify_state *v)
 {
-	v->flags |= IN_DOUBT;
+	return v->left + v->pending;
 }
 
-bool verify_may_repair(const struct verify_state *v)
+uint64_t verify_unrepaired(const struct verify_state *v)
 {
-	return (v->flags & IN_DOUBT) == 0;
+	return counted(v) > 0 ? counted(v) : places_bytes(&v->disputed);
 }
 
-/* The pass that was owed has completed, and the disks are equal. */
-static void review_doubt(struct verify_state *v)
+void verify_name(struct verify_state *v)
 {
-	if ((v->flags & (VERIFY_OWED | VERIFY_WANT_OWED)) == 0 && verify_unrepaired(v) == 0)
-		v->flags &= ~IN_DOUBT;
+	v->named = 1;
+	v->flags |= VERIFY_WANT_OWED;
+}
+
+void verify_assume_places(struct verify_state *v)
+{
+	if (counted(v) > 0)
+		places_add(&v->disputed, (struct place_range){ 0, PLACES_END });
 }
 
 /* ---- when ---- */
@@ -163,22 +179,21 @@ void verify_begin(struct verify_state *v, uint64_t pass, uint64_t total)
 	v->flags = (v->flags & ~VERIFY_WANTS) | VERIFY_RUNNING;
 	if (v->left > 0 || v->total != total)
 		v->pending_end = total;
-	v->differed = v->pending = verify_unrepaired(v);
+	v->differed = v->pending = counted(v);
 	v->cursor = v->left = v->unreadable = 0;
 	v->pass = pass;
 	v->total = total;
 }
 
 /* ---- a pass ---- */
-void verify_found(struct verify_state *v, uint64_t open, uint64_t end, bool repairable)
+void verify_found(struct verify_state *v, uint64_t open, uint64_t end)
 {
 	if (open > v->pending) {
 		v->differed += open - v->pending;
 		v->pending = open;
 	}
 	v->pending_end = max_u64(v->pending_end, end);
-	if (repairable)
-		v->flags |= VERIFY_PEER_DAMAGED;
+	v->flags |= VERIFY_FOUND_HERE;
 }
 
 void verify_retire(struct verify_state *v, uint64_t end, const struct verify_result *r,
@@ -193,15 +208,18 @@ void verify_retire(struct verify_state *v, uint64_t end, const struct verify_res
 	v->repaired += settled - min_u64(settled, r->left);
 	v->unreadable += r->unreadable;
 	v->cursor = end;
+	places_remove(&v->disputed, r->range);
+	places_add_all(&v->disputed, &r->disputed);
 	if (v->pending == 0)
 		v->pending_end = 0;
 	if (verify_unrepaired(v) == 0)
-		v->flags &= ~DAMAGED;
+		v->flags &= ~(uint64_t)VERIFY_FOUND_HERE;
 	if (end < v->total)
 		return;
 	v->flags &= ~(uint64_t)(VERIFY_RUNNING | VERIFY_REQUESTED | VERIFY_OWED);
 	v->completed_at = now;
-	review_doubt(v);
+	if ((v->flags & VERIFY_WANT_OWED) == 0)
+		v->named = 0;
 }
 
 /* ---- two nodes ---- */
@@ -209,38 +227,41 @@ void verify_retire(struct verify_state *v, uint64_t end, const struct verify_res
 static void meet_stranger(struct verify_state *v, const struct verify_state *backup)
 {
 	v->flags |= backup->flags & (VERIFY_RUNNING | VERIFY_REQUESTED | VERIFY_OWED);
-	v->left = max_u64(verify_unrepaired(v), verify_unrepaired(backup));
+	v->left = max_u64(counted(v), counted(backup));
 	v->pending = v->pending_end = v->pass = 0;
 	v->completed_at = min_u64(v->completed_at, backup->completed_at);
 }
 
 void verify_meet(struct verify_state *v, const struct verify_state *backup, bool copied_all)
 {
-	uint64_t known = verify_unrepaired(backup);
+	uint64_t known = counted(backup);
 
+	if (verify_unrepaired(v) == 0)
+		places_add_all(&v->disputed, &backup->disputed);
 	if (v->pass != backup->pass) {
 		meet_stranger(v, backup);
-	} else if ((backup->flags & VERIFY_PEER_DAMAGED) != 0 && (v->flags & VERIFY_RUNNING) != 0) {
+	} else if ((backup->flags & VERIFY_FOUND_HERE) != 0 && (v->flags & VERIFY_RUNNING) != 0) {
 		/* It was the primary, and failed before it could report what it had found. */
-		v->flags |= VERIFY_SELF_DAMAGED;
-		verify_found(v, known - min_u64(known, v->left), v->total, false);
+		verify_found(v, known - min_u64(known, v->left), v->total);
 	}
 	if (!copied_all)
 		return;
-	v->repaired += verify_unrepaired(v);
-	v->left = v->pending = v->pending_end = 0;
-	v->flags &= ~DAMAGED;
+	v->repaired += counted(v);
+	v->left = v->pending = v->pending_end = v->named = 0;
+	v->disputed = (struct verify_places){};
+	v->flags &= ~(uint64_t)VERIFY_FOUND_HERE;
 }
 
 void verify_adopt(struct verify_state *v, const struct verify_state *primary, bool heard)
 {
-	uint64_t wants = heard ? 0 : v->flags & VERIFY_WANTS;
-	uint64_t doubt = v->flags & IN_DOUBT;
+	const struct verify_state own = *v;
 
 	*v = *primary;
-	v->flags = (primary->flags & ~(VERIFY_WANTS | DAMAGED)) | wants | doubt;
-	if ((primary->flags & VERIFY_WANTS) == 0)
-		review_doubt(v);
-	if ((primary->flags & VERIFY_PEER_DAMAGED) != 0)
-		v->flags |= VERIFY_SELF_DAMAGED;
+	v->flags &= ~(VERIFY_WANTS | VERIFY_FOUND_HERE);
+	v->named = 0;
+	v->unread = own.unread;
+	if (heard)
+		return;
+	v->flags |= own.flags & VERIFY_WANTS;
+	places_add_all(&v->disputed, &own.disputed);
 }

@@ -8,9 +8,14 @@
  * that may still be repaired, so a pass that resumes finds it again.  The primary decides;
  * the backup keeps a copy, and resumes from it when the roles change.
  *
+ * A difference does not tell which disks are wrong, so both are in doubt there: the place is
+ * `disputed`, and neither a repair nor a resync overwrites it.  It stays so until a pass finds it
+ * equal.  Only an administrator's order lets one pass repair it.  What the backup cannot read is
+ * not disputed, and needs no order.
+ *
  * The file has two slots, written by turns, each in a block of its own, little-endian:
- *	magic 8 | count 8 | the members of struct verify_state, 8 each | XXH3-64 of all before 8
- * A slot's label (slot_label.h) is VERIFY_IN_DOUBT, or 0.
+ *	magic 8 | count 8 | struct verify_state before `named`, 8 each | XXH3-64 of all before 8
+ * A slot's label (slot_label.h) has the other members.
  *
  * Pure, but for verify_state_load() and verify_state_save().
  */
@@ -18,6 +23,7 @@
 #define REMUS_VERIFY_STATE_H
 
 #include "store_file.h"
+#include "verify_places.h"
 
 #define VERIFY_FILE_BYTES (UINT64_C(8) << 10)
 
@@ -28,15 +34,12 @@ enum verify_flag {
 	/* This node wants a pass from the start, and none has begun for it yet. */
 	VERIFY_WANT_REQUESTED = 8,
 	VERIFY_WANT_OWED = 16,
-	/* Which disks are wrong where a difference is known. */
-	VERIFY_PEER_DAMAGED = 32,
-	VERIFY_SELF_DAMAGED = 64,
-	/* These disks had a time without a guard, and no pass has found them equal since.
-	 * This node's own: verify_state_put() leaves it out. */
-	VERIFY_IN_DOUBT = 128,
+	/* This node has found a difference as the primary.  A backup of version 0.5.0 that hears
+	 * this repairs nothing after a takeover. */
+	VERIFY_FOUND_HERE = 32,
 };
 #define VERIFY_WANTS ((uint64_t)(VERIFY_WANT_REQUESTED | VERIFY_WANT_OWED))
-#define VERIFY_FLAGS UINT64_C(127)
+#define VERIFY_FLAGS UINT64_C(127) /* 64 means nothing */
 
 /* Times are seconds since 1970; the rest are bytes, but for `flags` and `pass`. */
 struct verify_state {
@@ -49,8 +52,13 @@ struct verify_state {
 	uint64_t repaired;	       /* by all passes */
 	uint64_t completed_at;	       /* 0: never */
 	uint64_t created_at;	       /* the schedule counts from here until then */
+
+	/* verify_state_put() leaves these out. */
+	uint64_t named; /* 1: these disks are the source, until a pass from the start has ended */
+	struct verify_places disputed;
+	struct verify_places unread; /* by this node, in either role */
 };
-#define VERIFY_STATE_BYTES sizeof(struct verify_state)
+#define VERIFY_STATE_BYTES offsetof(struct verify_state, named)
 
 void verify_state_put(uint8_t out[VERIFY_STATE_BYTES], const struct verify_state *v);
 /* 0, or -EBADMSG: no store writes that. */
@@ -63,15 +71,13 @@ int verify_state_load(const struct store_file *f, uint64_t now, struct verify_st
 /* Durably.  After an error the file has this state or the previous one. */
 int verify_state_save(const struct store_file *f, const struct verify_state *v, uint64_t *count);
 
-static inline uint64_t verify_unrepaired(const struct verify_state *v)
-{
-	return v->left + v->pending;
-}
+/* The bytes that are known to differ.  It may be an estimate, but is 0 only if none are. */
+[[nodiscard]] uint64_t verify_unrepaired(const struct verify_state *v);
 
-/* These disks may have been changed unseen. */
-void verify_doubt(struct verify_state *v);
-/* S15: whether these disks are known to be the right ones, where the two differ. */
-bool verify_may_repair(const struct verify_state *v);
+/* An administrator has named these disks as the source. */
+void verify_name(struct verify_state *v);
+/* For a state from version 0.5.0, which has no places: its difference may be anywhere. */
+void verify_assume_places(struct verify_state *v);
 
 /* When the schedule wants the next pass; 0: never, for every_s is. */
 uint64_t verify_due_at(const struct verify_state *v, uint64_t every_s, uint64_t now);
@@ -84,9 +90,11 @@ void verify_begin(struct verify_state *v, uint64_t pass, uint64_t total);
 
 /* The batches under way have found `open` bytes in all, the newest in one that ends at `end`.
  * What was known before an interruption is not counted again. */
-void verify_found(struct verify_state *v, uint64_t open, uint64_t end, bool repairable);
+void verify_found(struct verify_state *v, uint64_t open, uint64_t end);
 struct verify_result {
 	uint64_t found, left, unreadable; /* left <= found */
+	struct place_range range;	  /* of the batch, */
+	struct verify_places disputed;	  /* and what is still disputed in it */
 };
 /* The batch at the cursor is done, and ends at `end`. */
 void verify_retire(struct verify_state *v, uint64_t end, const struct verify_result *r,
@@ -94,7 +102,7 @@ void verify_retire(struct verify_state *v, uint64_t end, const struct verify_res
 
 /* The primary, once for each link.  `copied_all`: the link has copied the whole disks. */
 void verify_meet(struct verify_state *v, const struct verify_state *backup, bool copied_all);
-/* The backup.  `heard`: the primary has taken on all that this node wants. */
+/* The backup.  `heard`: the primary has taken on all that this node wants, and has found. */
 void verify_adopt(struct verify_state *v, const struct verify_state *primary, bool heard);
 
 #endif

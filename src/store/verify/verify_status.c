@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "verify_status.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -37,21 +38,52 @@ const char *verify_result_to_str(const struct verify_status *s)
 {
 	if (s->unrepaired_bytes > 0)
 		return "differs";
-	if (s->unreadable_bytes > 0)
+	if (s->unreadable_bytes > 0 || places_count(&s->unread) > 0)
 		return "unreadable";
 	if (s->differed_bytes > 0)
 		return "repaired";
 	return s->completed_at != 0 ? "equal" : "none";
 }
 
+static size_t put_places(char *text, size_t n, const char *key, const struct verify_places *p)
+{
+	n += (size_t)snprintf(text + n, VERIFY_STATUS_TEXT_MAX - n, "%s", key);
+	for (size_t i = 0; i < places_count(p); i++)
+		n += (size_t)snprintf(text + n, VERIFY_STATUS_TEXT_MAX - n,
+				      "%s%" PRIx64 "-%" PRIx64, i > 0 ? "," : "", p->range[i].from,
+				      p->range[i].to);
+	return n;
+}
+
+static void get_places(const char *line, const char *key, struct verify_places *out)
+{
+	const char *at = strstr(line, key);
+	struct place_range r;
+	char *end;
+
+	if (at == nullptr)
+		return;
+	for (at += strlen(key); isxdigit((unsigned char)*at); at = end + (*end == ',')) {
+		r.from = strtoull(at, &end, 16);
+		if (*end != '-')
+			return;
+		r.to = min_u64(strtoull(end + 1, &end, 16), PLACES_END);
+		places_add(out, r);
+	}
+}
+
 void verify_status_put(char text[VERIFY_STATUS_TEXT_MAX], const struct verify_status *s)
 {
-	snprintf(text, VERIFY_STATUS_TEXT_MAX,
-		 "verify=%s,%s,%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64
-		 ",%" PRIu64 ",%" PRIu64,
-		 phases[s->phase], obstacles[s->obstacle], s->done_bytes, s->total_bytes,
-		 s->differed_bytes, s->unreadable_bytes, s->unrepaired_bytes, s->repaired_bytes,
-		 s->completed_at, s->due_at);
+	size_t n = (size_t)snprintf(text, VERIFY_STATUS_TEXT_MAX,
+				    "verify=%s,%s,%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64
+				    ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%" PRIu64 " named=%s",
+				    phases[s->phase], obstacles[s->obstacle], s->done_bytes,
+				    s->total_bytes, s->differed_bytes, s->unreadable_bytes,
+				    s->unrepaired_bytes, s->repaired_bytes, s->completed_at,
+				    s->due_at, s->named ? "yes" : "no");
+
+	n = put_places(text, n, " disputed=", &s->disputed);
+	put_places(text, n, " unread=", &s->unread);
 }
 
 /* The index of the name at *at, which moves to the comma after it; -1: none. */
@@ -69,7 +101,7 @@ static int get_name(const char **at, const char *const *names, size_t n)
 
 void verify_status_get(const char *line, struct verify_status *out)
 {
-	struct verify_status s;
+	struct verify_status s = {};
 	uint64_t *const number[] = { &s.done_bytes,	  &s.total_bytes,
 				     &s.differed_bytes,	  &s.unreadable_bytes,
 				     &s.unrepaired_bytes, &s.repaired_bytes,
@@ -94,5 +126,8 @@ void verify_status_get(const char *line, struct verify_status *out)
 	}
 	s.phase = (enum verify_phase)phase;
 	s.obstacle = (enum verify_obstacle)obstacle;
+	s.named = strstr(at, " named=yes") != nullptr;
+	get_places(at, " disputed=", &s.disputed);
+	get_places(at, " unread=", &s.unread);
 	*out = s;
 }

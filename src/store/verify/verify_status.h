@@ -6,6 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "verify_places.h"
+
 enum verify_phase {
 	VERIFY_PHASE_NONE = 0, /* there is nothing to compare: no disks, or shared ones */
 	VERIFY_PHASE_IDLE,
@@ -18,7 +20,7 @@ enum verify_obstacle {
 	VERIFY_NO_PEER,
 	VERIFY_OLD_PEER,
 	VERIFY_RESYNC,
-	VERIFY_SUSPECT, /* the primary compares, and repairs nothing */
+	VERIFY_SUSPECT, /* the primary compares, and its disks may be the wrong ones */
 };
 
 struct verify_status {
@@ -29,7 +31,15 @@ struct verify_status {
 	uint64_t unrepaired_bytes;
 	uint64_t repaired_bytes;       /* by all passes */
 	uint64_t completed_at, due_at; /* seconds since 1970; 0: never */
+	bool named; /* the primary's disks, as the source: a pass will repair what is disputed */
+	struct verify_places disputed, unread; /* verify_state.h */
 };
+
+/* The disks differ, and nothing tells which are right. */
+static inline bool verify_awaits_order(const struct verify_status *s)
+{
+	return !s->named && places_count(&s->disputed) > 0;
+}
 
 const char *verify_phase_to_str(enum verify_phase p);
 /* A clause for a message; "" for none. */
@@ -37,10 +47,11 @@ const char *verify_obstacle_to_text(enum verify_obstacle o);
 /* Of the last pass: "none", "equal", "repaired", "differs" or "unreadable". */
 const char *verify_result_to_str(const struct verify_status *s);
 
-/* "verify=PHASE,OBSTACLE,NUMBER,..." */
-#define VERIFY_STATUS_TEXT_MAX 200
+/* "verify=PHASE,OBSTACLE,NUMBER,... named=yes disputed=FROM-TO,... unread=FROM-TO,..."; the
+ * places are hexadecimal. */
+#define VERIFY_STATUS_TEXT_MAX 720
 void verify_status_put(char text[VERIFY_STATUS_TEXT_MAX], const struct verify_status *s);
-/* Finds that word in a line.  Without a valid one *out is all zeroes. */
+/* Finds these words in a line.  Without a valid first one *out is all zeroes. */
 void verify_status_get(const char *line, struct verify_status *out);
 
 #endif

@@ -14,8 +14,7 @@
 #define BATCH_BYTES_MAX (UINT64_C(64) << 20)
 #define BATCHES_A_SECOND 4u
 #define READS_A_SECOND 32u
-#define REPAIRS_MAX 2u			 /* of one batch */
-#define RETRY_MS (UINT64_C(3600) * 1000) /* after these have failed */
+#define REPAIRS_MAX 2u /* of one batch */
 
 /* ioprio_set(2): this thread; best effort, the lowest level.  The idle class may starve. */
 #define IOPRIO_THREAD 1
@@ -121,7 +120,7 @@ static bool read_repair(struct verify_worker *w, uint64_t *at)
 	const struct verify_batch *b = &w->batch;
 	size_t bytes, n = 0;
 
-	for (; n < VERIFY_REPAIR_UNITS && (bytes = batch_next_bad(b, at)) > 0; *at += UNIT) {
+	for (; n < VERIFY_REPAIR_UNITS && (bytes = batch_next_repair(b, at)) > 0; *at += UNIT) {
 		const uint8_t *data;
 		int rc = verify_read(&w->reader, &w->store->verifier->disk[b->disk],
 				     b->offset + *at, bytes, &data);
@@ -155,33 +154,30 @@ static bool hand_over_repair(struct verify_worker *w)
 
 static bool repair(struct verify_worker *w)
 {
-	for (uint64_t at = 0; batch_next_bad(&w->batch, &at) > 0;)
+	for (uint64_t at = 0; batch_next_repair(&w->batch, &at) > 0;)
 		if (!read_repair(w, &at) || !hand_over_repair(w))
 			return false;
 	batch_recheck(&w->batch);
 	return compare(w);
 }
 
-static bool is_in_doubt(struct verifier *v)
+/* A new difference after another program had a disk open for writing speaks against this node's
+ * disks (S10).  One that was known before does not.  `mutex` is held. */
+static bool incriminates(const struct verify_worker *w)
 {
-	bool doubt;
+	const struct store *s = w->store;
+	const struct verify_batch *b = &w->batch;
 
-	pthread_mutex_lock(&v->mutex);
-	doubt = !verify_may_repair(&v->state);
-	pthread_mutex_unlock(&v->mutex);
-	return doubt;
+	return s->touched && !s->accepting.suspect &&
+	       !places_overlap(&s->verifier->state.disputed,
+			       place_range(b->disk, batch_first_bad(b), 1));
 }
 
-/* There is a difference.  S10: a disk that may be the wrong one is the source of nothing. */
-static bool may_repair(struct store *s, bool self_damaged)
+static bool has_repairs(const struct verify_worker *w)
 {
-	if (!s->accepting.suspect && (s->touched || self_damaged)) {
-		s->accepting.suspect = true;
-		verify_say(s, "verification repairs nothing from this node: %s",
-			   self_damaged ? "its disks were known to be damaged when it took over" :
-					  "another program had a disk open for writing");
-	}
-	return !s->accepting.suspect && !is_in_doubt(s->verifier);
+	uint64_t at = 0;
+
+	return !w->store->accepting.suspect && batch_next_repair(&w->batch, &at) > 0;
 }
 
 /* Durably, before anything is done about it. */
@@ -189,30 +185,30 @@ static bool note_found(struct verify_worker *w, uint64_t end, uint64_t bytes)
 {
 	struct store *s = w->store;
 	struct verifier *v = s->verifier;
-	uint64_t first = 0;
-	bool wanted, damaged, repairable;
+	bool wanted, is_suspect;
 
 	pthread_mutex_lock(&v->mutex);
-	verify_notice_suspect(s);
-	damaged = (v->state.flags & VERIFY_SELF_DAMAGED) != 0;
-	pthread_mutex_unlock(&v->mutex);
-	repairable = may_repair(s, damaged);
-	pthread_mutex_lock(&v->mutex);
-	verify_notice_suspect(s);
 	wanted = is_wanted(w);
+	is_suspect = wanted && incriminates(w);
+	if (is_suspect)
+		s->accepting.suspect = true;
 	if (wanted) {
 		v->open += bytes;
-		verify_found(&v->state, v->open, end, repairable);
+		verify_found(&v->state, v->open, end);
+		places_add_all(&v->state.disputed, &w->batch.disputed);
 		verify_wake(v);
 	}
 	pthread_mutex_unlock(&v->mutex);
 	if (!wanted)
 		return false;
-	batch_next_bad(&w->batch, &first);
+	if (is_suspect)
+		verify_say(
+			s,
+			"verification repairs nothing from this node: another program had a disk open for writing");
 	verify_say(s,
 		   "verification: disk %s differs from the backup's in %" PRIu64 " bytes, from "
 		   "offset %" PRIu64 " on",
-		   s->config.disk[w->batch.disk].name, bytes, w->batch.offset + first);
+		   s->config.disk[w->batch.disk].name, bytes, batch_first_bad(&w->batch));
 	(void)verify_save(s); /* after an error the cursor on file is still before this batch */
 	return true;
 }
@@ -227,13 +223,33 @@ static void retire(struct verify_worker *w, uint64_t end, const struct verify_re
 	if (is_wanted(w)) {
 		v->open -= r->found;
 		verify_retire(&v->state, end, r, (uint64_t)time(NULL));
+		for (size_t i = 0; i < places_count(&w->batch.unread); i++)
+			verify_add_unread(v, w->batch.unread.range[i]);
 		if (r->left > 0)
-			v->retry_ms = w->store->accepting.suspect ? 0 : now_boot_ms() + RETRY_MS;
+			v->retry_ms = now_boot_ms() + VERIFY_RETRY_MS;
 		if (r->found > 0 || end == v->total)
 			verify_wake(v);
 		pthread_cond_broadcast(&v->changed);
 	}
 	pthread_mutex_unlock(&v->mutex);
+}
+
+/* With the places up to the next disk, so that a pass leaves none out: a disk may have gone. */
+static struct place_range range_of_batch(const struct verify_worker *w, uint64_t end)
+{
+	const struct store *s = w->store;
+	const struct verify_batch *b = &w->batch;
+	struct place_range r = place_range(b->disk, b->offset, b->bytes);
+	unsigned int next = b->disk + 1;
+
+	if (end == b->bytes)
+		r.from = 0;
+	if (b->offset + b->bytes < s->disk[b->disk].bytes)
+		return r;
+	while (next < HELD_DISKS_MAX && s->disk[next].bytes == 0)
+		next++;
+	r.to = block_place(next, 0);
+	return r;
 }
 
 static void run_batch(struct verify_worker *w, uint64_t end)
@@ -248,16 +264,17 @@ static void run_batch(struct verify_worker *w, uint64_t end)
 	r.unreadable = w->batch.unreadable;
 	if (r.found > 0 && !note_found(w, end, r.found))
 		return;
-	for (unsigned int i = 0; r.left > 0 && may_repair(s, false) && i < REPAIRS_MAX; i++) {
+	for (unsigned int i = 0; has_repairs(w) && i < REPAIRS_MAX; i++) {
 		if (!repair(w))
 			return;
 		r.left = min_u64(r.found, batch_bad_bytes(&w->batch));
 	}
-	if (r.left > 0 && !s->accepting.suspect && is_in_doubt(s->verifier))
-		verify_say(s, "verification repairs nothing from this node: its disks were not "
-			      "verified since they were last unwatched; 'remusctl source' on the "
-			      "node with the right disks allows it");
-	else if (r.left > 0 && !s->accepting.suspect)
+	r.range = range_of_batch(w, end);
+	r.disputed = w->batch.disputed;
+	if (!w->batch.named && places_count(&r.disputed) > 0)
+		verify_say(s, "verification overwrites nothing, for either node's disks may be the "
+			      "wrong ones: run 'remusctl source' on the node with the right data");
+	if (has_repairs(w))
 		verify_say(s,
 			   "verification: %" PRIu64 " bytes of disk %s still differ after their "
 			   "repair: check the backup's drive",
@@ -283,11 +300,12 @@ static uint64_t claim(struct verify_worker *w)
 	struct verifier *v = s->verifier;
 	uint64_t at, bytes, end = 0;
 	unsigned int disk = 0;
-	bool any;
+	bool any, named;
 
 	pthread_mutex_lock(&v->claiming);
 	pthread_mutex_lock(&v->mutex);
 	any = has_batches(v);
+	named = v->state.named != 0;
 	at = v->next;
 	w->generation = v->generation;
 	w->link = v->link;
@@ -297,7 +315,7 @@ static uint64_t claim(struct verify_worker *w)
 			at -= s->disk[disk++].bytes;
 		bytes = verify_span(&v->disk[disk], at, share(s, BATCHES_A_SECOND, BATCH_BYTES_MAX),
 				    w->reader.piece_bytes);
-		batch_begin(&w->batch, disk, at, bytes);
+		batch_begin(&w->batch, disk, at, bytes, named);
 		pthread_mutex_lock(&v->mutex);
 		if (is_wanted(w))
 			end = v->next += bytes;
@@ -305,6 +323,12 @@ static uint64_t claim(struct verify_worker *w)
 	}
 	pthread_mutex_unlock(&v->claiming);
 	return end;
+}
+
+/* `mutex` is held. */
+static bool rereads(const struct verify_worker *w)
+{
+	return w->number == 0 && places_count(&w->store->verifier->state.unread) > 0;
 }
 
 void *verify_worker_run(void *worker)
@@ -324,6 +348,8 @@ void *verify_worker_run(void *worker)
 			pthread_mutex_unlock(&v->mutex);
 			answer(w);
 			pthread_mutex_lock(&v->mutex);
+		} else if (rereads(w) && now_mono_ns() >= v->reread_ns) {
+			verify_reread(w);
 		} else if (has_batches(v)) {
 			pthread_mutex_unlock(&v->mutex);
 			if ((end = claim(w)) != 0)
@@ -336,6 +362,8 @@ void *verify_worker_run(void *worker)
 				v->next = v->total;
 				verify_wake(v);
 			}
+		} else if (rereads(w)) {
+			verify_wait_until(v, v->reread_ns);
 		} else {
 			pthread_cond_wait(&v->changed, &v->mutex);
 		}

@@ -29,6 +29,7 @@ static bool may_be(unsigned int type, size_t payload)
 	case STORE_FRAME_TAKE:
 	case STORE_FRAME_COPIED:
 	case STORE_FRAME_TAKEN:
+	case STORE_FRAME_NEWS:
 		return payload == sizeof(uint64_t);
 	case STORE_FRAME_BLOCKS:
 		return payload >= BLOCK_REFS_BYTES(1) && payload <= BLOCK_REFS_BYTES(BLOCK_REFS_MAX);

@@ -44,6 +44,7 @@ enum store_frame_type {
 	STORE_FRAME_COPIED = 204, /* u64: bytes that still differ */
 	STORE_FRAME_TAKEN = 205,  /* u64: the epoch */
 	STORE_FRAME_FAILED = 206, /* text, 1 to STORE_FRAME_TEXT_MAX bytes */
+	STORE_FRAME_NEWS = 207,	  /* u64: 0; with STORE_PEER_PLACES: ask for the status now */
 };
 
 /* Added to the number of SEND and TAKE: the other node's store checks its disks. */
@@ -54,8 +55,11 @@ enum store_frame_type {
 #define STORE_PEER_PROGRESS (UINT64_C(1) << 61)
 /* The same: it takes writes before their epoch has begun, and gives receipts. */
 #define STORE_PEER_STREAMS (UINT64_C(1) << 60)
+/* The same: it tells where the disks differ (verify_msg.h). */
+#define STORE_PEER_PLACES (UINT64_C(1) << 59)
 #define STORE_PEER_ALL \
-	(STORE_PEER_CHECKS | STORE_PEER_CHANGES | STORE_PEER_PROGRESS | STORE_PEER_STREAMS)
+	(STORE_PEER_CHECKS | STORE_PEER_CHANGES | STORE_PEER_PROGRESS | STORE_PEER_STREAMS | \
+	 STORE_PEER_PLACES)
 
 struct store_frame {
 	unsigned int type; /* enum store_frame_type */

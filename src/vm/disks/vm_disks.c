@@ -105,11 +105,17 @@ static void on_gone(void *ctx, bool lost, const char *why)
 		driver_kill(env, &permit);
 }
 
+static void on_looked(void *ctx)
+{
+	vm_check_verify(ctx);
+	vm_source_looked(ctx);
+}
+
 const struct disks_events vm_disks_events = {
 	.ready = on_ready,
 	.gone = on_gone,
 	.permit = vm_store_permit,
-	.looked = vm_source_looked,
+	.looked = on_looked,
 };
 
 int vm_disks_bootable(const struct vm *vm, char *err, size_t err_bytes)

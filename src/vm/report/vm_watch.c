@@ -185,13 +185,18 @@ void vm_watch_end(struct vm *vm)
 
 void vm_watch_resumed(struct vm *vm, bool planned)
 {
+	const char *doubt = vm->env.fitness.line[FITNESS_VERIFY];
+
 	if (vm->watch == NULL)
 		return;
 	note_stall(vm->watch);
 	history_resumed(vm->watch->history, now_s(), planned ? HISTORY_SWITCHOVER : HISTORY_TAKEOVER);
 	save(vm, vm->watch, true);
+	if (*doubt != '\0')
+		qb_log(LOG_ERR, "%s: resumed on disks that may give the guest wrong data: %s",
+		       vm->env.cfg->name, doubt);
 	if (!planned)
-		(void)vm_alerts_tell(vm->watch->alerts, ALERT_FAILOVER, "");
+		(void)vm_alerts_tell(vm->watch->alerts, ALERT_FAILOVER, doubt);
 }
 
 void vm_watch_failed(struct vm *vm, const char *why)

@@ -25,6 +25,10 @@
 #define DEADLINE_MS 120000u
 #define BAD_SECTOR "a sector that cannot be read"
 
+constexpr uint64_t PLACE = 25 * UNIT; /* a unit with data, between the samples */
+constexpr uint64_t CURRENT = STORE_PEER_CHECKS | STORE_PEER_STREAMS | STORE_PEER_PLACES;
+constexpr uint64_t WITHOUT_PLACES = CURRENT & ~STORE_PEER_PLACES; /* version 0.5.0 */
+
 static const uint64_t disk_bytes[DISKS] = { 1200 * MB, DATA_BYTES + 1536 };
 
 struct node {
@@ -223,12 +227,19 @@ static void checkpoint(void)
 	assert_int_equal(store_commit(primary->store, epoch), 0);
 }
 
-static void connect_with(uint64_t checks)
+/* False: the primary refuses the resync. */
+static bool plans(uint64_t checks)
 {
 	assert_int_equal(store_through(primary->store), 0);
 	link_up(backup, STORE_FRAME_TAKE, checks);
 	link_up(primary, STORE_FRAME_SEND, checks);
-	UNTIL(primary->planned, pump());
+	UNTIL(primary->planned || primary->failed, pump());
+	return primary->planned;
+}
+
+static void connect_with(uint64_t checks)
+{
+	assert_true(plans(checks));
 	checkpoint();
 	checkpoint();
 }
@@ -260,6 +271,34 @@ static struct verify_status verify(void)
 {
 	request(primary);
 	return finish();
+}
+
+/* `remusctl source` on the primary. */
+static struct verify_status name_primary(void)
+{
+	cut();
+	assert_int_equal(store_name_source(primary->store, 0), 0);
+	connect_with(CURRENT);
+	return finish();
+}
+
+static void swap_roles(void)
+{
+	struct node *old = primary;
+
+	cut();
+	assert_int_equal(store_takeover(backup->store, epoch), 0);
+	assert_true(store_discard(old->store) >= 0);
+	primary = backup;
+	backup = old;
+}
+
+static bool has(const struct node *n, uint64_t at, const char *text)
+{
+	char got[64];
+
+	assert_int_equal(store_read(n->store, 0, at, got, strlen(text)), 0);
+	return memcmp(got, text, strlen(text)) == 0;
 }
 
 static void read_start(const struct node *n, unsigned int disk, uint8_t *buf)
@@ -303,6 +342,12 @@ static uint64_t may_differ(const struct node *n)
 	return regions;
 }
 
+/* Or the next link copies the marked regions again. */
+static void await_clean_maps(void)
+{
+	UNTIL(may_differ(primary) + may_differ(backup) == 0, checkpoint());
+}
+
 static int set_up(void **state)
 {
 	rate = *state != NULL ? *(const uint64_t *)*state : 0;
@@ -326,9 +371,8 @@ static int set_up(void **state)
 	}
 	primary = &nodes[0];
 	backup = &nodes[1];
-	connect_with(STORE_PEER_CHECKS | STORE_PEER_STREAMS);
-	/* Or the next link copies all again. */
-	UNTIL(may_differ(primary) + may_differ(backup) == 0, checkpoint());
+	connect_with(CURRENT);
+	await_clean_maps();
 	finish();
 	return 0;
 }
@@ -375,10 +419,13 @@ static void damage_beside_a_busy_sector_is_repaired(void **state)
 {
 	(void)state;
 	guest_writes = true;
+	verify();
 	for (uint64_t i = 0; i < 20; i++) {
 		damage(backup, 0, 1024, "beside the sector of each epoch");
 		damage(backup, 1, MB + i * 40000, "where the guest writes at random");
-		assert_int_not_equal(verify().differed_bytes, 0);
+		/* The link stays, so that no resync does the repair. */
+		assert_int_equal(verify_note_named(primary->store), 0);
+		assert_int_not_equal(finish().differed_bytes, 0);
 		assert_true(disks_are_equal());
 	}
 	assert_int_equal(status(backup).unrepaired_bytes, 0);
@@ -398,7 +445,8 @@ static void a_repair_makes_a_hole_again(void **state)
 	(void)state;
 	damage(backup, 0, 700 * MB, "in a hole");
 	damage(backup, 1, disk_bytes[1] - 10, "the end");
-	assert_int_equal(verify().differed_bytes, UNIT + 1536);
+	assert_int_equal(verify().unrepaired_bytes, UNIT + 1536);
+	assert_int_equal(name_primary().unrepaired_bytes, 0);
 	assert_int_equal(status(backup).repaired_bytes, UNIT + 1536);
 	assert_true(disks_are_equal());
 	assert_int_equal(lseek(fd, (off_t)(4 * MB), SEEK_DATA), -1);
@@ -427,6 +475,28 @@ static void unreadable_sectors(void **state)
 	assert_int_equal(s.unreadable_bytes, UNIT);
 	assert_int_equal(s.differed_bytes, 0);
 	assert_string_equal(verify_result_to_str(&s), "unreadable");
+	assert_int_equal(status(primary).unread.range[0].from, 3 * UNIT);
+
+	/* After a switchover they repair it, unasked. */
+	await_clean_maps();
+	swap_roles();
+	connect_with(CURRENT);
+	UNTIL(status(backup).unread.range[0].to == 0, checkpoint());
+	s = finish();
+	assert_string_equal(verify_result_to_str(&s), "repaired");
+	assert_true(disks_are_equal());
+}
+
+static void a_failed_read_is_known_until_the_place_can_be_read(void **)
+{
+	uint8_t sector[512];
+
+	cut();
+	dead_fd = primary->store->disk[0].fd;
+	assert_int_equal(store_read(primary->store, 0, 512, sector, sizeof(sector)), -EIO);
+	assert_int_equal(status(primary).unread.range[0].from, 512);
+	dead_fd = -1;
+	UNTIL(status(primary).unread.range[0].to == 0, usleep(1000));
 }
 
 /* Another program has had the disk open.  The link stands still, so that no pass can end. */
@@ -452,10 +522,7 @@ static void nothing_is_repaired_from_a_touched_primary(void **state)
 	assert_int_equal(status(backup).unrepaired_bytes, UNIT);
 	assert_false(verify_is_current(backup->store));
 
-	cut();
-	assert_int_equal(store_name_source(primary->store, 0), 0);
-	connect_with(STORE_PEER_CHECKS);
-	UNTIL(status(primary).unrepaired_bytes == 0, checkpoint());
+	assert_int_equal(name_primary().unrepaired_bytes, 0);
 	assert_true(disks_are_equal());
 }
 
@@ -467,49 +534,164 @@ static void an_unguarded_backup_is_verified_after_a_restart(void **state)
 	backup->store->unguarded++;
 	assert_false(verify_is_current(backup->store));
 	assert_int_equal(verify_note_unguarded(backup->store), 0);
-	damage(backup, 0, 5000, "unseen");
+	damage(backup, 0, PLACE + 5000, "unseen");
 	restart(backup);
 	assert_false(verify_is_current(backup->store));
 	assert_int_equal(status(backup).phase, VERIFY_PHASE_WAITING);
-	connect_with(STORE_PEER_CHECKS);
-	UNTIL(verify_is_current(backup->store), checkpoint());
+	connect_with(CURRENT);
+	/* A time without a guard is no proof that the backup is the wrong one. */
+	assert_int_equal(finish().unrepaired_bytes, UNIT);
+	assert_true(has(backup, PLACE + 5000, "unseen"));
+	name_primary();
+	assert_true(verify_is_current(backup->store));
 	assert_true(disks_are_equal());
 }
 
-/* Without epochs the repair cannot leave. */
-static void find_without_repair(void)
+static void assert_disputed(uint64_t at, uint64_t bytes)
 {
-	damage(backup, 0, 5000, "the drive's");
-	request(primary);
-	UNTIL(status(backup).unrepaired_bytes == UNIT, pump());
-	cut();
+	for (const struct node *n = nodes; n < nodes + 2; n++) {
+		const struct verify_status s = status(n);
+
+		assert_true(verify_awaits_order(&s));
+		assert_int_equal(s.unrepaired_bytes, bytes);
+		assert_int_equal(s.disputed.range[0].from, at);
+	}
 }
 
-static void a_difference_survives_a_restart_of_both(void **state)
+static void find_rot(const struct node *n)
 {
-	(void)state;
-	find_without_repair();
+	damage(n, 0, PLACE + 5000, "rot");
+	await_clean_maps();
+	verify();
+	assert_disputed(PLACE, UNIT);
+}
+
+static void a_difference_survives_a_restart_of_both(void **)
+{
+	find_rot(primary);
 	restart(primary);
 	restart(backup);
-	assert_int_equal(status(primary).unrepaired_bytes, UNIT);
-	connect_with(STORE_PEER_CHECKS);
-	assert_int_equal(finish().repaired_bytes, UNIT);
-	assert_int_equal(status(primary).differed_bytes, UNIT);
+	assert_disputed(PLACE, UNIT);
+	connect_with(CURRENT);
+	assert_int_equal(verify().repaired_bytes, 0);
+	assert_disputed(PLACE, UNIT);
+	assert_false(has(backup, PLACE + 5000, "rot"));
+}
+
+static void an_order_repairs_no_later_difference(void **)
+{
+	find_rot(backup);
+	assert_int_equal(name_primary().repaired_bytes, UNIT);
+	assert_true(disks_are_equal());
+	find_rot(primary);
+	assert_false(has(backup, PLACE + 5000, "rot"));
+}
+
+static void a_takeover_decides_nothing(void **)
+{
+	find_rot(backup);
+	swap_roles();
+	connect_with(CURRENT);
+	verify();
+	assert_disputed(PLACE, UNIT);
+	assert_false(has(backup, PLACE + 5000, "rot"));
+	assert_false(primary->store->accepting.suspect);
+}
+
+static void write_alone(uint64_t at)
+{
+	cut();
+	assert_int_equal(store_through(primary->store), 0);
+	assert_int_equal(store_write(primary->store, 0, at, "alone", 5), 0);
+}
+
+static void a_resync_spares_a_difference(void **)
+{
+	find_rot(primary);
+	write_alone(900 * MB);
+	connect_with(CURRENT);
+	assert_true(has(backup, 900 * MB, "alone"));
+	write_alone(PLACE);
+	assert_false(plans(CURRENT));
+	assert_false(has(backup, PLACE + 5000, "rot"));
+	name_primary();
 	assert_true(disks_are_equal());
 }
 
-static void known_damage_is_not_copied_after_a_takeover(void **state)
+static void a_resync_spares_what_only_the_backup_knows(void **)
 {
-	(void)state;
-	find_without_repair();
-	assert_int_equal(store_takeover(backup->store, epoch), 0);
-	assert_true(store_discard(primary->store) >= 0);
-	primary = &nodes[1];
-	backup = &nodes[0];
-	connect_with(STORE_PEER_CHECKS);
-	assert_int_equal(finish().unrepaired_bytes, UNIT);
-	assert_true(primary->store->accepting.suspect);
-	assert_false(disks_are_equal());
+	damage(primary, 0, PLACE + 5000, "rot");
+	await_clean_maps();
+	write_alone(PLACE);
+	assert_int_equal(verify_note_difference(backup->store, place_range(0, PLACE + 4096, 4096)),
+			 0);
+	restart(backup);
+	assert_false(plans(CURRENT));
+	assert_disputed(PLACE + 4096, 4096);
+	assert_false(has(backup, PLACE + 5000, "rot"));
+}
+
+static void a_blank_backup_ends_the_dispute(void **)
+{
+	find_rot(backup);
+	cut();
+	store_close(backup->store);
+	assert_int_equal(unlink(backup->disk[0]), 0);
+	make_disk(backup->disk[0], disk_bytes[0], true);
+	start(backup);
+	connect_with(CURRENT);
+	assert_int_equal(finish().unrepaired_bytes, 0);
+	assert_true(disks_are_equal());
+}
+
+/* As store_blocks.c does, which then ends the link. */
+static void backup_reads_bad_block(uint64_t checks)
+{
+	assert_int_equal(verify_note_difference(backup->store, place_range(0, PLACE + 4096, 4096)),
+			 0);
+	cut();
+	connect_with(checks);
+}
+
+/* 0: the primary has not heard the backup on this link yet. */
+static uint64_t current_pass(struct verifier *v)
+{
+	const uint64_t link = verify_peer(primary->store).link;
+	uint64_t pass;
+
+	pthread_mutex_lock(&v->mutex);
+	pass = v->link == link ? v->state.pass : 0;
+	pthread_mutex_unlock(&v->mutex);
+	return pass;
+}
+
+static void bad_blocks_do_not_restart_a_pass(void **)
+{
+	struct verifier *v = primary->store->verifier;
+	uint64_t pass;
+
+	request(primary);
+	UNTIL(status(backup).phase == VERIFY_PHASE_RUNNING && status(backup).done_bytes > 0,
+	      checkpoint());
+	pass = current_pass(v);
+	backup_reads_bad_block(CURRENT);
+	UNTIL(current_pass(v) != 0, pump());
+	assert_int_equal(current_pass(v), pass);
+	assert_disputed(PLACE + 4096, 4096);
+	/* The next pass finds the place equal. */
+	UNTIL(status(backup).unrepaired_bytes == 0, checkpoint());
+}
+
+static void a_peer_without_places_verifies_a_bad_block(void **)
+{
+	backup_reads_bad_block(WITHOUT_PLACES);
+	UNTIL(status(backup).unrepaired_bytes == 0, checkpoint());
+	damage(backup, 0, PLACE + 5000, "rot");
+	await_clean_maps();
+	backup_reads_bad_block(WITHOUT_PLACES);
+	UNTIL(status(backup).unrepaired_bytes == UNIT, checkpoint());
+	assert_int_equal(status(primary).disputed.range[0].from, PLACE);
+	assert_int_equal(status(backup).disputed.range[0].to, PLACES_END);
 }
 
 static void the_rate_is_a_bound(void **state)
@@ -560,7 +742,7 @@ static void a_range_outside_the_disks_ends_the_link(void **state)
 
 int main(void)
 {
-	static uint64_t slow = 8 * MB;
+	static uint64_t slow = 8 * MB, slower = 2 * MB;
 	const struct CMUnitTest tests[] = {
 		CASE(holes_are_neither_read_nor_sent),
 		CASE(a_guest_that_writes_causes_no_difference),
@@ -568,10 +750,18 @@ int main(void)
 		CASE(writes_that_stream_cause_no_difference_and_spoil_no_repair),
 		CASE(a_repair_makes_a_hole_again),
 		CASE(unreadable_sectors),
+		CASE(a_failed_read_is_known_until_the_place_can_be_read),
 		CASE(nothing_is_repaired_from_a_touched_primary),
 		CASE(an_unguarded_backup_is_verified_after_a_restart),
 		CASE(a_difference_survives_a_restart_of_both),
-		CASE(known_damage_is_not_copied_after_a_takeover),
+		CASE(an_order_repairs_no_later_difference),
+		CASE(a_takeover_decides_nothing),
+		CASE(a_resync_spares_a_difference),
+		CASE(a_resync_spares_what_only_the_backup_knows),
+		CASE(a_blank_backup_ends_the_dispute),
+		cmocka_unit_test_prestate_setup_teardown(bad_blocks_do_not_restart_a_pass, set_up,
+							 tear_down, &slower),
+		CASE(a_peer_without_places_verifies_a_bad_block),
 		cmocka_unit_test_prestate_setup_teardown(the_rate_is_a_bound, set_up, tear_down,
 							 &slow),
 		CASE(a_peer_without_checks_gets_no_message),

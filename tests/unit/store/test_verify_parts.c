@@ -58,7 +58,7 @@ static void another_backup_begins_the_pass_again(void **state)
 	struct verify_state v = running(1), same = v, other = { .created_at = NOW };
 
 	(void)state;
-	verify_found(&v, UNIT, 5 * UNIT, true);
+	verify_found(&v, UNIT, 5 * UNIT);
 	verify_meet(&v, &same, false);
 	assert_false(verify_must_begin(&v, TOTAL, 0, NOW, true));
 	verify_meet(&v, &other, false);
@@ -80,6 +80,9 @@ static void a_torn_save_leaves_the_previous_state_and_owes_a_pass(void **state)
 	ram_file_init(&ram, VERIFY_FILE_BYTES);
 	assert_int_equal(verify_state_load(&f, NOW, &got, &count), 0);
 	assert_int_equal(got.flags, 0);
+	verify_name(&second);
+	places_add(&second.disputed, place_range(1, UNIT, 512));
+	places_add(&second.unread, place_range(0, 0, UNIT));
 	assert_int_equal(verify_state_save(&f, &first, &count), 0);
 	assert_int_equal(verify_state_save(&f, &second, &count), 0);
 	assert_int_equal(verify_state_load(&f, NOW, &got, &count), 0);
@@ -91,6 +94,49 @@ static void a_torn_save_leaves_the_previous_state_and_owes_a_pass(void **state)
 	ram.fail_syncs = -EIO;
 	assert_int_equal(verify_state_save(&f, &second, &count), -EIO);
 	ram_file_fini(&ram);
+}
+
+/* Against a bitmap.  The set is exact while it has room, and never loses a place. */
+static void a_full_set_of_places_only_grows(void **)
+{
+	unsigned int seed = 1;
+
+	for (int round = 0; round < 200; round++) {
+		struct verify_places p = {};
+		bool model[200] = {}, was_full = false;
+
+		for (int step = 0; step < 40; step++) {
+			const uint64_t from = (uint64_t)rand_r(&seed) % 190;
+			const struct place_range r = { from,
+						       from + 1 + (uint64_t)rand_r(&seed) % 9 };
+			const bool adds = rand_r(&seed) % 3 != 0;
+
+			was_full |= places_count(&p) == PLACES_MAX;
+			(adds ? places_add : places_remove)(&p, r);
+			memset(model + r.from, adds, r.to - r.from);
+			assert_true(places_are_valid(&p));
+			for (uint64_t at = 0; at < sizeof(model); at++)
+				if (model[at] || !was_full)
+					assert_int_equal(places_overlap(&p, place_range(0, at, 1)),
+							 model[at]);
+		}
+	}
+}
+
+static void an_order_lasts_for_one_pass_from_the_start(void **)
+{
+	struct verify_state v = running(1);
+
+	verify_name(&v);
+	verify_retire(&v, TOTAL, &(struct verify_result){}, NOW);
+	assert_true(v.named);
+	assert_true(verify_must_begin(&v, TOTAL, 0, NOW, false));
+	verify_begin(&v, 2, TOTAL);
+	verify_retire(&v, TOTAL, &(struct verify_result){}, NOW);
+	assert_false(v.named);
+	verify_name(&v);
+	verify_adopt(&v, &(struct verify_state){ .named = 1 }, true);
+	assert_false(v.named);
 }
 
 static struct verify_batch batch;
@@ -110,7 +156,7 @@ static void a_busy_unit_is_narrowed_to_sectors(void **state)
 	static const size_t units[] = { 10, 16, 7 };
 
 	(void)state;
-	batch_begin(&batch, 1, UNIT, TOTAL);
+	batch_begin(&batch, 1, UNIT, TOTAL, false);
 	for (size_t round = 0; round < 3; round++) {
 		assert_true(batch_ask(&batch, &ask));
 		assert_int_equal(ask.units, units[round]);
@@ -129,7 +175,7 @@ static void a_repair_leaves_out_what_was_written_since(void **state)
 	struct run runs[8], *next = runs;
 
 	(void)state;
-	batch_begin(&batch, 0, UNIT, UNIT);
+	batch_begin(&batch, 0, UNIT, UNIT, true);
 	assert_true(batch_ask(&batch, &ask));
 	theirs.digest[0] = 1;
 	batch_judge(&batch, &ask, ours.digest, theirs.digest);
@@ -141,6 +187,22 @@ static void a_repair_leaves_out_what_was_written_since(void **state)
 	assert_true(runs[2].kind == EXTENT_TRIM && runs[2].bytes == UNIT - 4096);
 }
 
+static void without_an_order_only_what_the_backup_cannot_read_is_repaired(void **)
+{
+	uint64_t at = 0;
+
+	batch_begin(&batch, 0, 0, TOTAL, false);
+	assert_true(batch_ask(&batch, &ask));
+	theirs = (struct verify_digests){ .digest = { [2] = 1, [3] = VERIFY_UNREADABLE, [4] = 1 } };
+	batch_judge(&batch, &ask, ours.digest, theirs.digest);
+	assert_int_equal(batch_bad_bytes(&batch), 3 * UNIT);
+	assert_int_equal(places_bytes(&batch.disputed), 2 * UNIT);
+	assert_int_equal(batch_next_repair(&batch, &at), UNIT);
+	assert_int_equal(at, 3 * UNIT);
+	at += UNIT;
+	assert_int_equal(batch_next_repair(&batch, &at), 0);
+}
+
 /* What decodes encodes to the same meaning, and stays within its range. */
 static int decode(const uint8_t *frame, size_t bytes)
 {
@@ -149,6 +211,7 @@ static int decode(const uint8_t *frame, size_t bytes)
 	uint8_t *exact = malloc(f.payload_bytes); /* for the sanitizer */
 	struct verify_state v;
 	uint64_t token;
+	bool named;
 	int rc = -EBADMSG;
 
 	f.payload = memcpy(exact, frame + STORE_FRAME_HEADER_BYTES, f.payload_bytes);
@@ -161,6 +224,9 @@ static int decode(const uint8_t *frame, size_t bytes)
 		assert_true((uint64_t)got_ask.unit[got_ask.units - 1] << got_ask.unit_log2 <
 			    got_ask.bytes);
 	}
+	if (verify_msg_type(&f) == VERIFY_MSG_PLACES &&
+	    (rc = verify_get_places(&f, &v.disputed, &named)) == 0)
+		assert_true(places_bytes(&v.disputed) <= PLACES_END);
 	free(exact);
 	return rc;
 }
@@ -200,21 +266,27 @@ static void messages_of_any_bytes(void **state)
 	cut_and_flip(frame, verify_put_digests(frame, &ours, 100));
 	assert_memory_equal(&theirs, &ours, sizeof(ours));
 	cut_and_flip(frame, verify_put_state(frame, &v, 3));
+	cut_and_flip(frame,
+		     verify_put_places(frame, &(struct verify_places){ { { 512, UNIT } } }, true));
 }
 
 static void the_status_word(void **state)
 {
-	const struct verify_status s = {
-		VERIFY_PHASE_WAITING, VERIFY_OLD_PEER, UINT64_MAX, 2, 3, 4, 5, 6, 7, 8
+	static struct verify_status s = {
+		VERIFY_PHASE_WAITING, VERIFY_OLD_PEER, UINT64_MAX, 2, 3, 4, 5, 6, 7, 8, true, {}, {}
 	};
 	char text[VERIFY_STATUS_TEXT_MAX];
 	struct verify_status got;
 
 	(void)state;
+	for (unsigned int i = 0; i < PLACES_MAX; i++) {
+		places_add(&s.disputed, place_range(HELD_DISKS_MAX - 1 - i, UNIT, 512));
+		places_add(&s.unread, place_range(HELD_DISKS_MAX - 1 - i, 0, UNIT));
+	}
 	verify_status_put(text, &s);
 	verify_status_get(text, &got);
 	assert_memory_equal(&got, &s, sizeof(s));
-	for (size_t n = strlen(text) - 2; n > 0; n--) {
+	for (size_t n = strcspn(text, " ") - 2; n > 0; n--) {
 		text[n] = '\0';
 		verify_status_get(text, &got);
 		assert_int_equal(got.phase, VERIFY_PHASE_NONE);
@@ -228,8 +300,11 @@ int main(void)
 		cmocka_unit_test(a_request_joins_only_a_requested_pass),
 		cmocka_unit_test(another_backup_begins_the_pass_again),
 		cmocka_unit_test(a_torn_save_leaves_the_previous_state_and_owes_a_pass),
+		cmocka_unit_test(a_full_set_of_places_only_grows),
+		cmocka_unit_test(an_order_lasts_for_one_pass_from_the_start),
 		cmocka_unit_test(a_busy_unit_is_narrowed_to_sectors),
 		cmocka_unit_test(a_repair_leaves_out_what_was_written_since),
+		cmocka_unit_test(without_an_order_only_what_the_backup_cannot_read_is_repaired),
 		cmocka_unit_test(messages_of_any_bytes),
 		cmocka_unit_test(the_status_word),
 	};

@@ -1,0 +1,64 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The replicas differ for an unknown reason, and then something fails.  The guest keeps serving, and
+# neither copy of the place is lost before an administrator has named one.
+# shellcheck source=tests/store/two_disks.sh
+. "$(dirname "$0")/two_disks.sh"
+# shellcheck source=tests/pair/witnesses.sh
+. "$(dirname "$0")/../pair/witnesses.sh"
+PATIENCE_S=60
+
+# Between the samples.  A change of the file below a loop device is silent.
+at=25064k
+rots() { printf X | dd of="$dir/$1.drive" bs=1 seek=$((${at%k} << 10)) conv=notrunc status=none; }
+is_good() { qemu-io -r -U -f raw -c "read -q -P 0 $at 512" "$dir/$1.drive" >/dev/null; }
+serves() { is "$1" ticket "alone.$1." && is "$1" gate_state open; }
+differ() { is "$1" state syncing && is "$1" unfit_kind disks-differ && is "$2" state standby; }
+is_clean() { is a disks_differ_bytes 0 && is b disks_differ_bytes 0; }
+
+fresh
+sed -i '/^link_timeout/d' "$dir"/[ab]/vm1.conf
+use_witnesses "output_timeout = 10s"
+witness_up w1 w2 w3
+image "$dir/a.drive" 7
+truncate -s 32M "$dir/b.drive"
+volume a "$dir/a.drive"
+volume b "$dir/b.drive"
+pair
+eventually "the dirty bitmaps are empty" is_clean
+rots b
+refuses "nothing was overwritten" a verify
+await differ a b
+
+begin "the link fails: the primary keeps the guest, and the resync goes around the place"
+ip link set va down
+await serves a
+writes a 2
+ip link set va up
+await differ a b
+eventually "b has the write" has b 2
+! is_good b || fail "$step: b's data were overwritten"
+
+begin "the primary dies: the backup takes over, and says what that risks"
+crash a
+await serves b
+grep -q "resumed on disks that may give the guest wrong data" "$dir/b.log" || fail "$step: silently"
+up a
+await differ b a
+is_good a || fail "$step: a's data were overwritten"
+
+begin "the guest writes beside the place without a backup: the resync is refused"
+crash a
+await serves b
+writes b 3 $((${at%k} + 4))k
+up a
+until_matches b reason "may be the wrong ones.*is not copied.*remusctl source"
+serves b || fail "$step: the guest is silent"
+is_good a || fail "$step: a's data were overwritten"
+
+begin "the backup is named"
+run b demote --end
+eventually "a is named" ctl a source vm1 --config-dir "$dir/a"
+eventually "the guest boots on a" ctl a start vm1 --peer-is-dead
+protects a
+is_good a && is_good b || fail "$step: the good data are not on both nodes"
