@@ -77,6 +77,10 @@ node_set ra_wanted_peer(struct turn *t, enum config_version version)
 		return others;
 	if (ra_exists(t, FILE_KEPT) && (ra_peer_by_ticket(t) & others))
 		return ra_peer_by_ticket(t);
+	/* With any other peer a preserved checkpoint would be stale, and keep the guest from a boot. */
+	if (ra_exists(t, FILE_KEPT) && ra_read(t, SOURCE_STORED_TICKET)->stored_ticket == nullptr &&
+	    (ra_config(t, CONFIG_RUNNING)->pair & others))
+		return ra_config(t, CONFIG_RUNNING)->pair & others;
 	return is_bound(t) && (t->peer & others) ? t->peer : choose_peer(t, c, others);
 }
 
