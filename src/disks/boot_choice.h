@@ -2,8 +2,9 @@
 /*
  * boot_choice.h - whether the guest may boot from this node's disks, given the peer's.  Pure.
  *
- * It may where these disks could then overwrite the peer's (lineage.h).  The ticket has its own
- * say afterwards.
+ * It may where these disks could then overwrite the peer's (lineage.h), unless the peer has lost
+ * disks that may have been newer.  Beside new disks with other content it runs unprotected.  The
+ * ticket has its own say afterwards.
  */
 #ifndef REMUS_BOOT_CHOICE_H
 #define REMUS_BOOT_CHOICE_H
@@ -20,13 +21,22 @@ enum peer_disks {
 	PEER_DISKS_HEARD,
 };
 
+/* What the tickets that this node knows say of the peer. */
+enum peer_part {
+	PEER_HAD_NO_PART, /* in the last run; or witnesses know that this node had one too */
+	PEER_WAS_PARTNER, /* of this node, and may have gone on alone unnoticed */
+	PEER_RAN_LAST,	  /* without this node */
+};
+
 struct boot_facts {
 	struct disk_summary here, there; /* there: if HEARD */
 	enum peer_disks peer;
 	enum boot_source source;
-	bool attended;	 /* an administrator asks for it on this node, not the cluster */
-	bool older;	 /* these disks are known to lack writes that the peer had (vm_older.h) */
-	bool superseded; /* by the restored disks of a third node */
+	enum peer_part peer_part;
+	bool accepts_loss; /* start --accept-data-loss */
+	bool attended;	   /* an administrator asks for it on this node, not the cluster */
+	bool older;	   /* these disks are known to lack writes that the peer had (vm_older.h) */
+	bool superseded;   /* by the restored disks of a third node */
 };
 
 enum boot_choice {
@@ -40,8 +50,13 @@ enum boot_choice {
 };
 
 enum boot_choice boot_choose(const struct boot_facts *f);
-/* Whether new disks are named as the source by that boot. */
-bool boot_claims(const struct boot_facts *f);
+/* At a first boot, the peer's disks that are not blank; else 0.  For store_accept(). */
+[[nodiscard]] uint32_t boot_peers_content(const struct boot_facts *f);
+/* The peer's disks are blank or changed, it may have had writes that these lack, and no
+ * administrator has accepted that. */
+[[nodiscard]] bool boot_may_lose_writes(const struct boot_facts *f);
+/* The same from the other side, as far as the lineage shows it. */
+[[nodiscard]] bool boot_has_lost_newest(const struct boot_facts *f);
 
 /* "yes", "only-here", "if-alone", "wait" or "no": the status member disks_boot. */
 const char *boot_choice_to_str(enum boot_choice c);

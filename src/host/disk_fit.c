@@ -171,6 +171,28 @@ void disk_tell_sizes(const struct vm_config *c, int self, host_fit_fn *tell, voi
 	}
 }
 
+/* Only the store compares the disks, so this goes by their beginning. */
+void disk_tell_unknown(const struct vm_config *c, int self, host_fit_fn *tell, void *ctx)
+{
+	const struct fit f = { .c = c, .self = self, .tell = tell, .ctx = ctx };
+	char record[PATH_MAX];
+	struct disk_image i;
+
+	snprintf(record, sizeof(record), "%s/%s.disks/guard", c->state_dir, c->name);
+	if (c->source == nullptr || strcmp(c->source, c->node[self].name) == 0 ||
+	    access(record, F_OK) == 0 || errno != ENOENT)
+		return;
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++) {
+		if (d->readonly || d->shared || disk_image_peek(d->path[self], &i) < 0 || i.blank)
+			continue;
+		say(&f, HOST_FIT_NOTE, d,
+		    "has content that is not known to be this VM's: unless it is an empty image or "
+		    "equals the one on %s, it is not overwritten, and the guest runs unprotected; "
+		    "correct %s, or discard the content with 'remusctl source %s' where the guest runs",
+		    c->source, HOST_FIT_LINE(d->line), c->name);
+	}
+}
+
 /* ---- what the store takes ---- */
 
 static void look_at_room(const struct fit *f)

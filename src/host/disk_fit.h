@@ -13,5 +13,7 @@ void disk_fit(const struct vm_config *c, int self, bool runs, host_fit_fn *tell,
 /* A note with the size of each replicated disk, for who sets up the other node.  disk_fit() reports
  * those that cannot be read. */
 void disk_tell_sizes(const struct vm_config *c, int self, host_fit_fn *tell, void *ctx);
+/* A note for each disk with content that the first sync may refuse to overwrite. */
+void disk_tell_unknown(const struct vm_config *c, int self, host_fit_fn *tell, void *ctx);
 
 #endif

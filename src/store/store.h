@@ -152,8 +152,9 @@ int store_rest(const struct store *s);
 /* Writes back what the disks have got so far.  Whoever needs a failure learns of it too. */
 int store_sync(struct store *s);
 /* The guest is about to boot from disks that are new, or that were found changed at the start.
- * `claim`: boot_claims().  -ESTALE: they are in another condition; -EUCLEAN: torn. */
-int store_accept(struct store *s, bool claim);
+ * `peers_content`: the backup's new disks that are not blank, if known; see guard_narrow_origin().
+ * -ESTALE: they are in another condition; -EUCLEAN: torn. */
+int store_accept(struct store *s, uint32_t peers_content);
 /* An administrator names these disks as the source.  They may then overwrite any that last changed
  * before now, or at peer_changed_ms.  -EUCLEAN: torn; -EOPNOTSUPP: shared. */
 int store_name_source(struct store *s, uint64_t peer_changed_ms);

@@ -179,11 +179,13 @@ void store_unlock_all(struct store *s)
 	pthread_mutex_unlock(&s->accepting.lock);
 }
 
-int store_accept(struct store *s, bool claim)
+int store_accept(struct store *s, uint32_t peers_content)
 {
 	struct disk_summary now;
-	int rc = 0;
+	int rc = s->guard == nullptr ? 0 : guard_narrow_origin(s->guard, peers_content);
 
+	if (rc != 0)
+		return rc;
 	store_lock_all(s);
 	if (!store_summary(s, &now) || now.condition == DISKS_KNOWN)
 		rc = 0;
@@ -191,7 +193,7 @@ int store_accept(struct store *s, bool claim)
 		rc = -EUCLEAN;
 	else if (now.condition == DISKS_NEW ||
 		 (now.condition == DISKS_CHANGED && s->accepting.foreign))
-		rc = accept_disks(s, claim, 0);
+		rc = accept_disks(s, false, 0);
 	else
 		rc = -ESTALE;
 	store_unlock_all(s);
@@ -263,7 +265,7 @@ int store_restore_end(struct store *s)
 	store_lock_all(s);
 	rc = store_forget_pairs(s);
 	if (rc == 0)
-		rc = accept_disks(s, true, naming_time(s, 0));
+		rc = accept_disks(s, false, naming_time(s, 0));
 	if (rc == 0)
 		rc = pair_note(&s->disks.pair, 0, 0, true);
 	s->epochs.whole = s->disks.pair.whole;

@@ -90,7 +90,8 @@ static bool disks_allow(struct vm *vm, char *why, size_t why_bytes)
 	    vm->op.asks.peer_is_dead)
 		*above = peer->generation;
 	vm->op.asks.outdoes_peer = vm_source_peer(vm) == PEER_DISKS_HEARD && !peer->runs &&
-				   (choice == BOOT_ONLY_HERE || vm->source.attended);
+				   (choice == BOOT_ONLY_HERE ||
+				    (vm->source.attended && peer->summary.condition == DISKS_KNOWN));
 	return choice <= BOOT_IF_ALONE;
 }
 

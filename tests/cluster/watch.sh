@@ -94,7 +94,7 @@ vm_on_all() { # VM
 	for h in "${NODES[@]:2}"; do
 		echo "node = $h 10.77.1.${NODE_ID[$h]}:${VM_PORT[$VM]}"
 		[ -n "${VM_DISK:-}" ] || continue
-		# Only the first backup's disk is overwritten whatever it holds.
+		# A sync overwrites equal disks.
 		cp "$(vm_image alpha)" "$(vm_image "$h")"
 		cp "$(vm_image alpha)" "$(vm_image beta)"
 	done >>"$(host_dir alpha etc)/$VM.conf"

@@ -135,7 +135,7 @@ tests_sim_admin_sim_SOURCES = \
 	tests/sim/boot_verdict.h \
 	tests/sim/schedules.c \
 	tests/sim/schedules.h
-tests_sim_admin_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_gettime \
+tests_sim_admin_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=boot_choose -Wl,--wrap=clock_gettime \
 	-Wl,--wrap=disks_may_overwrite -Wl,--wrap=guard_accept -Wl,--wrap=guard_adopt \
 	-Wl,--wrap=guard_advance -Wl,--wrap=held_valve -Wl,--wrap=progress_is_behind
 tests_sim_admin_sim_LDADD = $(CLUSTER_LIBS)
@@ -209,6 +209,7 @@ tests_sim_agent_sim_SOURCES = \
 AGENT_RULES_WRAP = \
 	-Wl,--wrap=agent_pacemaker_step \
 	-Wl,--wrap=arbiter_census_outlook \
+	-Wl,--wrap=boot_choose \
 	-Wl,--wrap=discard_decide \
 	-Wl,--wrap=fence_guard_judge \
 	-Wl,--wrap=fence_guard_lone_guests \

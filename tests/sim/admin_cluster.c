@@ -174,11 +174,12 @@ static struct boot_facts facts_of(struct node *n, struct node *peer, bool attend
 	return f;
 }
 
-static bool agent_allows(const struct node *n, const struct node *peer, enum boot_choice choice)
+static bool agent_allows(struct node *n, const struct node *peer, enum boot_choice choice)
 {
 	struct boot_situation s = { .self = bit(n),
 				    .peer = peer != NULL ? bit(peer) : 0,
-				    .disks = choice };
+				    .disks = choice,
+				    .disks_are_new = node_summary(n).condition == DISKS_NEW };
 	unsigned int backup = world.holders & (world.holders - 1);
 
 	FOR_NODES(each) {
@@ -210,11 +211,9 @@ static void accept_disks(struct node *n, const struct boot_facts *f)
 	int rc;
 
 	n->poke = 0;
-	if (f->here.condition == DISKS_NEW)
-		n->claimed = boot_claims(f);
 	if (f->here.condition == DISKS_CHANGED && f->attended)
 		oracle_give_up_all_but(n);
-	rc = store_accept(&n->s, boot_claims(f));
+	rc = store_accept(&n->s, boot_peers_content(f));
 	if (f->here.condition != DISKS_KNOWN)
 		oracle_taken(n, !n->dead);
 	if (worked(n, rc, "accept") && node_settle(n))
@@ -242,9 +241,10 @@ static void boot(struct node *n, struct node *peer, bool attended)
 		return;
 	if (peer != NULL && peer == n->partner && !attended)
 		violate("%c boots from disks that were rolled back", name(n));
-	if (world.holders == 0 ? is_blind(n, peer) && world.source != n :
-				 attended && (world.holders & bit(n)) == 0)
+	if (world.holders == 0 ? is_blind(n, peer) : attended && (world.holders & bit(n)) == 0)
 		world.meddled = true;
+	if (!attended && world.holders != 0 && (world.holders & bit(n)) == 0 && node_settle(n))
+		oracle_overrules_ticket(n);
 	tell("%c boots", name(n));
 	world.booted_blindly |= n->partner != NULL;
 	n->partner = NULL;

@@ -50,7 +50,7 @@ void hands_install(void)
 	struct image image, other;
 
 	world.source = chance(50) ? first : NULL;
-	world.meddled = how == 9 && (world.source == NULL || world.nodes > 2);
+	world.meddled = how == 9;
 	FOR_DISKS(d) {
 		bool empty = how < 2 || (d > 0 && chance(40));
 

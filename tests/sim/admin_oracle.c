@@ -75,6 +75,18 @@ void oracle_guest_starts(const struct node *n)
 	acknowledged = values;
 }
 
+void oracle_overrules_ticket(const struct node *n)
+{
+	FOR_DISKS(d)
+		FOR_SECTORS(i) {
+			uint32_t v = guest[d].at[i];
+
+			if (n->naming == 0 && counts(v) && !descends(n->open[d]->now.at[i], v))
+				violate("%c boots unasked, and lacks %u at %u:%u", name(n), v, d,
+					i);
+		}
+}
+
 uint32_t oracle_guest_writes(unsigned int disk, unsigned int sector, bool data)
 {
 	uint32_t *v = &guest[disk].at[sector];

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin_world.h"
+#include "boot_choice.h"
 #include "schedules.h"
 
 #define STEPS_MAX 300u
@@ -28,6 +29,8 @@ static const char *const rules[RULES] = {
 	[NO_TIMES_SYNC] = "no-times-sync",
 	[NO_VERIFICATION] = "no-verification",
 	[NO_PROGRESS] = "no-progress",
+	[OUTDOES_BLANK] = "outdoes-blank",
+	[CLAIMS_UNASKED] = "claims-unasked",
 };
 
 #define WRAP(type, function, ...)            \
@@ -38,8 +41,20 @@ static const char *const rules[RULES] = {
 WRAP(enum overwrite, disks_may_overwrite, const struct disk_summary *source,
      const struct disk_summary *target)
 {
+	if (world.broken == CLAIMS_UNASKED && source->condition == DISKS_KNOWN &&
+	    (source->lineage.flags & LINEAGE_PAIRED) == 0 && target->condition == DISKS_NEW &&
+	    (target->content & ~source->content) == 0)
+		return OVERWRITE_YES;
 	return world.broken == OVERWRITE_ANY ? OVERWRITE_YES :
 					       __real_disks_may_overwrite(source, target);
+}
+
+WRAP(enum boot_choice, boot_choose, const struct boot_facts *f)
+{
+	if (world.broken == OUTDOES_BLANK && f->peer == PEER_DISKS_HEARD && f->there.content == 0 &&
+	    f->here.condition == DISKS_KNOWN && f->here.content != 0 && !f->here.torn)
+		return BOOT_ONLY_HERE;
+	return __real_boot_choose(f);
 }
 
 WRAP(bool, progress_is_behind, const struct disk_progress *a, const struct disk_progress *b)

@@ -55,6 +55,8 @@ enum rule {
 	NO_TIMES_SYNC,
 	NO_VERIFICATION,
 	NO_PROGRESS,
+	OUTDOES_BLANK,
+	CLAIMS_UNASKED,
 	RULES,
 };
 
@@ -217,6 +219,8 @@ void snapshot_restore(struct node *n); /* its store has ended */
 /* ---- admin_oracle.c ---- */
 void oracle_reset(void);
 uint32_t oracle_value(void); /* an administrator's */
+/* No administrator has asked for this boot, and the ticket names other nodes. */
+void oracle_overrules_ticket(const struct node *n);
 void oracle_guest_starts(const struct node *n);
 uint32_t oracle_guest_writes(unsigned int disk, unsigned int sector, bool data);
 void oracle_acknowledged(void);

@@ -46,6 +46,7 @@ bool boot_verdict(enum boot_question q, const struct boot_situation *s, uint64_t
 
 	memset(f.known, true, sizeof(f.known));
 	memcpy(f.node_ticket, s->probed, sizeof(f.node_ticket));
+	f.status.disks_are_new = s->disks_are_new;
 	if (s->boots_always)
 		f.call.parameters.cold_boot = COLD_BOOT_ALWAYS;
 	if (s->disks != BOOT_YES)

@@ -13,7 +13,7 @@ struct boot_situation {
 	node_set self, peer, nodes, instances;
 	struct claim own, cluster, probed[NODES_MAX];
 	enum boot_choice disks;
-	bool boots_always;
+	bool boots_always, disks_are_new;
 };
 
 /* After MAY_BOOT, *generation is the newest that is known; it may be NULL. */

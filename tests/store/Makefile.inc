@@ -40,6 +40,8 @@ STORE_SH = \
 	tests/store/test_lasting_failures.sh \
 	tests/store/test_one_authority.sh \
 	tests/store/test_reinstalled_holder.sh \
+	tests/store/test_foreign_disks.sh \
+	tests/store/test_lost_disks.sh \
 	tests/store/test_precopy_status.sh \
 	tests/store/test_remove_disks.sh \
 	tests/store/test_storage_both.sh \

@@ -93,6 +93,7 @@ struct remusd_status agent_parse_status(struct cluster *c, const json_t *status)
 		FLAG(ticket_leads),
 		.sorts_before_peer = strcmp(c->self, STRING(peer)) <= 0,
 		.has_disks = STRING(disks)[0] != '\0' && !IS(disks, "none"),
+		.disks_are_new = IS(disks_condition, "new"),
 		.disks_fail = IS(disks, "failing"),
 		.recovers = STRING(recovery)[0] != '\0' && !IS(recovery, "off"),
 		.verified_equal = IS(verify_result, "equal"),

@@ -39,14 +39,34 @@ static struct verdict is_down(struct turn *t, struct claim *ticket)
 	return YES;
 }
 
-/* The node that had the guest last has lost its disks, or an administrator has chosen these.  remusd
- * has compared them with the peer's only, so the ticket must name no third node. */
+static const struct claim *ticket_of(struct turn *t, node_set node)
+{
+	return &ra_read(t, SOURCE_NODE_TICKETS)->node_ticket[__builtin_ctzll(node)];
+}
+
+/* The ticket `none` names no node.  Its holder has the same, unless it has lost its state. */
+static bool third_node_had_part(struct turn *t, const struct claim *newest)
+{
+	if (!ra_has_spare_nodes(t))
+		return false;
+	if (newest->state != TICKET_NONE)
+		return ((newest->holder | newest->backup) & ~(t->self | t->peer)) != 0;
+	if (t->peer != 0 && ticket_of(t, t->peer)->generation > 0)
+		return !ra_same_ticket(ticket_of(t, t->peer), newest);
+	EACH_OF(node, ra_other_nodes(t) & ~t->peer)
+		if (ticket_of(t, node)->generation >= newest->generation ||
+		    (ticket_of(t, node)->generation == 0 && !ra_is_member(t, node)))
+			return true;
+	return false;
+}
+
+/* These disks have all that the peer's had, or an administrator has chosen them.  remusd has compared
+ * them with the peer's only.  It prefers new disks to blank ones, but a ticket shows that the guest
+ * has run since. */
 static bool disks_outdo_peer(struct turn *t, const struct claim *newest)
 {
-	node_set third = (newest->holder | newest->backup) & ~(t->self | t->peer);
-
-	return t->s->disks_boot == BOOTS_ONLY_HERE &&
-	       (!ra_has_spare_nodes(t) || (newest->state != TICKET_NONE && third == 0));
+	return t->s->disks_boot == BOOTS_ONLY_HERE && !t->s->disks_are_new &&
+	       !third_node_had_part(t, newest);
 }
 
 /* The ticket names only the holder's latest backup, if any.  These may have been one after this node.
@@ -58,25 +78,13 @@ static node_set later_backups(struct turn *t)
 	if (!ra_has_spare_nodes(t))
 		return 0;
 	EACH_OF(node, ra_other_nodes(t) & ~t->peer) {
-		const struct claim *its =
-			&ra_read(t, SOURCE_NODE_TICKETS)->node_ticket[__builtin_ctzll(node)];
+		const struct claim *its = ticket_of(t, node);
 
 		if (its->generation > 0 ? ra_compare_tickets(its, &t->s->ticket) >= 0 :
 					  !ra_uses_witnesses(t) && !ra_is_member(t, node))
 			found |= node;
 	}
 	return found;
-}
-
-static const char *why_disks_defer(struct turn *t)
-{
-	return TEXT(
-		t,
-		"%s ran %s last, but its disks are lost, and %s may have newer ones than %s: "
-		"start it, and try it by 'crm_resource --ban -r %s -N %s'; otherwise 'pcs "
-		"resource update %s cold_boot=always' boots here, and loses what the disks lack",
-		NAME(t, t->peer), t->call->vm, NAME(t, later_backups(t)), NAME(t, t->self),
-		t->call->resource, NAME(t, t->self), t->call->resource);
 }
 
 /* With witnesses, the cluster's ticket is only a copy of theirs (S12). */
@@ -100,12 +108,8 @@ static struct verdict tickets_allow(struct turn *t, struct claim *newest)
 			vm, vm);
 	if (ra_why_awaits_peer(t) != NULL)
 		return NO(t, NO_CHECKPOINT "it %s", ra_why_awaits_peer(t));
-	if (!ra_is_behind(t->self, &t->s->ticket, newest))
+	if (!ra_is_behind(t->self, &t->s->ticket, newest) || disks_outdo_peer(t, newest))
 		return YES;
-	if (disks_outdo_peer(t, newest))
-		return newest->holder != t->peer || later_backups(t) == 0 ?
-			       YES :
-			       NO(t, NO_CHECKPOINT "%s", why_disks_defer(t));
 	return NO(t,
 		  NO_CHECKPOINT
 		  "another node had %s last: %s (cold_boot=always boots it here anyway)",
@@ -202,20 +206,44 @@ const char *ra_why_lacks_state(struct turn *t)
 		NAME(t, t->self), t->call->vm, t->call->resource);
 }
 
+/* remusd sees blank disks there, and only the cluster's ticket says that they had the guest. */
+static bool peer_has_lost_state(struct turn *t)
+{
+	const bool is_left_to_ticket = t->s->disks_boot == BOOTS ||
+				       (t->s->disks_boot == BOOTS_ONLY_HERE && t->s->disks_are_new);
+
+	return is_left_to_ticket && t->s->has_disks && !ra_uses_witnesses(t) &&
+	       t->call->parameters.cold_boot == COLD_BOOT_WHEN_NO_STATE &&
+	       (ra_nodes(t, NODES_REPORTING) & t->peer) && ticket_of(t, t->peer)->generation == 0;
+}
+
+/* remusd does not know the other nodes' tickets. */
 const char *ra_why_disks_defer(struct turn *t)
 {
+	const bool conflict = t->s->disks_conflict != nullptr;
 	struct claim newest;
 
-	if (t->s->state != BACKUP_EMPTY || t->s->disks_boot != BOOTS_ONLY_HERE ||
-	    t->s->ticket_allows == ALLOWS_NOT || t->s->ticket_allows == ALLOWS_UNKNOWN ||
-	    t->call->parameters.cold_boot != COLD_BOOT_WHEN_NO_STATE || later_backups(t) == 0 ||
-	    is_down(t, &newest).answer != VERDICT_YES)
-		return NULL;
+	if (t->s->state != BACKUP_EMPTY || t->s->link_up || t->peer == 0 ||
+	    (!conflict && !peer_has_lost_state(t)) || is_down(t, &newest).answer != VERDICT_YES)
+		return nullptr;
 	ra_newest_ticket(t, &t->s->ticket, &newest);
-	if (newest.holder != t->peer || !ra_is_behind(t->self, &t->s->ticket, &newest) ||
-	    !disks_outdo_peer(t, &newest))
-		return NULL;
-	return why_disks_defer(t);
+	if (newest.holder == t->self || !ra_is_behind(t->self, &t->s->ticket, &newest) ||
+	    third_node_had_part(t, &newest))
+		return nullptr;
+	if (later_backups(t) != 0)
+		return TEXT(
+			t,
+			"%s ran %s last, but its disks cannot be used, and %s may have newer ones than "
+			"%s: start it, and try it by 'crm_resource --ban -r %s -N %s'; otherwise "
+			"'remusctl source %s' on %s boots there, and loses what its disks lack",
+			NAME(t, t->peer), t->call->vm, NAME(t, later_backups(t)), NAME(t, t->self),
+			t->call->resource, NAME(t, t->self), t->call->vm, NAME(t, t->self));
+	if (conflict)
+		return nullptr;
+	return TEXT(t,
+		    "%s ran %s last, but was reinstalled, and the disks of %s may be older: "
+		    "'remusctl source %s' on %s boots there, and loses what they lack",
+		    NAME(t, t->peer), t->call->vm, NAME(t, t->self), t->call->vm, NAME(t, t->self));
 }
 
 struct verdict ra_may_boot(struct turn *t)

@@ -96,7 +96,7 @@ struct remusd_status {
 	bool is_primary, is_backup, syncing, runs_alone;
 	bool link_up, protection_off, handed_over, wants_move, peer_resumes, ticket_leads;
 	bool guest_starts;
-	bool sorts_before_peer, has_disks, disks_fail, recovers, verified_equal;
+	bool sorts_before_peer, has_disks, disks_are_new, disks_fail, recovers, verified_equal;
 	node_set peer, ticket_holder, unfit_node;
 	struct claim ticket;
 	enum unfit_kind unfit_kind;

@@ -219,12 +219,12 @@ static void publish_guest(struct turn *t)
 
 static const char *disks_advice(struct turn *t)
 {
-	const char *why = t->s->disks_conflict;
+	const char *why = ra_why_disks_defer(t);
 
 	if (why == NULL)
-		why = ra_why_awaits_peer(t);
+		why = t->s->disks_conflict;
 	if (why == NULL)
-		why = ra_why_disks_defer(t);
+		why = ra_why_awaits_peer(t);
 	return why != NULL ? why : ra_why_lacks_state(t);
 }
 

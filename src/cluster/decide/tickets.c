@@ -193,10 +193,21 @@ void ra_note_meeting(struct turn *t, const struct claim *own)
 	if (peer == 0 || (cluster = ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket) == NULL)
 		return;
 	theirs = &ra_read(t, SOURCE_NODE_TICKETS)->node_ticket[__builtin_ctzll(peer)];
-	if (!has_missed(cluster, own))
+	if (own->generation > 0 && !has_missed(cluster, own))
 		STEP(t, STEP_TELL, .topic = TOPIC_MET, .text = "true", .nodes = peer);
 	if (theirs->generation > 0 && !has_missed(cluster, theirs))
 		TELL(t, TOPIC_MET, "true");
+}
+
+/* A reinstalled peer has joined without the ticket that it may have had.  If it has an instance, the two
+ * remusd compare their disks instead (boot_choice.h). */
+static bool peer_can_tell(struct turn *t)
+{
+	if (!(ra_nodes(t, NODES_JOINED) & t->peer))
+		return false;
+	return (ra_nodes(t, NODES_REPORTING) & t->peer) ||
+	       ra_read(t, SOURCE_NODE_TICKETS)->node_ticket[__builtin_ctzll(t->peer)].generation >
+		       0;
 }
 
 /* Under another ticket than protected(), the peer could not have booted without this node either. */
@@ -206,8 +217,7 @@ const char *ra_why_awaits_peer(struct turn *t)
 
 	if (t->s->state != BACKUP_EMPTY || !t->s->has_disks || !disks_follow_cib(t) ||
 	    t->call->parameters.cold_boot != COLD_BOOT_WHEN_NO_STATE || !ra_may_race(t) ||
-	    (ra_nodes(t, NODES_JOINED) & t->peer) ||
-	    ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket == NULL)
+	    peer_can_tell(t) || ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket == NULL)
 		return NULL;
 	newest = *t->facts->cluster_ticket;
 	ra_newest_ticket(t, &t->s->ticket, &newest);

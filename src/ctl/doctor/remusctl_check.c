@@ -43,6 +43,20 @@ static void on_difference(void *notes, const char *line)
 	add(notes, line);
 }
 
+/* A VM without a remusd has no conflict to tell. */
+static void note_disks_conflict(const struct ctl *ctl, json_t *notes)
+{
+	constexpr int timeout_ms = 2000;
+	json_t *request = json_pack("{s:s}", "cmd", "status"), *status = nullptr;
+	char why[256];
+
+	if (ctl_ask(ctl, ctl->vm, request, timeout_ms, &status, why, sizeof(why)) == CTL_DONE &&
+	    *show_str(status, "disks_conflict") != '\0')
+		add(notes, show_str(status, "disks_conflict"));
+	json_decref(status);
+	json_decref(request);
+}
+
 static void take_notes(struct finding *f, const struct vm_config *cfg)
 {
 	char *save = NULL;
@@ -154,8 +168,12 @@ enum ctl_exit ctl_check(const struct ctl *ctl, char *err, size_t err_bytes)
 		host_fit(cfg, self, ctl->config_dir, on_finding, &f);
 	else
 		ok = host_fit_and_try(cfg, self, ctl->config_dir, on_finding, &f);
-	if (self >= 0)
+	if (self >= 0) {
 		disk_tell_sizes(cfg, self, on_finding, &f);
+		disk_tell_unknown(cfg, self, on_finding, &f);
+	}
+	if (!is_file && !ctl->print)
+		note_disks_conflict(ctl, f.notes);
 	ok = ok && (is_file || json_array_size(f.problems) == 0);
 	if (!is_file && !ctl->print)
 		config_compare_nodes(ctl, on_difference, f.notes);

@@ -71,7 +71,7 @@ static void close_all(const struct new_disk *d)
 
 int store_new_close(struct store *s, bool forget)
 {
-	int rc = s->changing.new != NULL &&forget ? note(s->changing.new, NEW_UNKNOWN) : 0;
+	int rc = s->changing.new != NULL && forget ? note(s->changing.new, NEW_UNKNOWN) : 0;
 
 	if (s->changing.new != NULL)
 		close_all(&s->changing.new->disk);
@@ -162,17 +162,24 @@ static int digest(const struct job *j, uint64_t bytes, uint64_t *out)
 	return did(j, rc, "compare");
 }
 
-static int is_blank(struct store_new *n, bool *blank)
+static int is_blank(const struct job *j, bool *blank)
 {
+	struct store_new *n = j->new;
 	const struct sampled_disk d = sampled(n);
-	uint64_t digests[SAMPLES_MAX];
+	uint64_t digests[SAMPLES_MAX], of_all = 0;
 	struct sample_places places;
 	int rc = 0;
 
 	samples_place(&d, n->file.bytes, &places);
 	for (unsigned int i = 0; rc == 0 && i < places.n; i++)
 		rc = sample_digest(&d, &places, i, n->buf, &digests[i]);
-	return rc == 0 ? disk_is_blank(&d, &places, digests, n->buf, blank) : rc;
+	if (rc == 0)
+		rc = disk_is_blank(&d, &places, digests, n->buf, blank);
+	if (rc != 0 || !*blank || !disk_blank_is_unproven(&places, digests))
+		return did(j, rc, "read");
+	rc = digest(j, n->file.bytes, &of_all);
+	*blank = rc == 0 && of_all == 0;
+	return rc;
 }
 
 /* ---- the backup ---- */
@@ -204,7 +211,7 @@ static int serve_begin(const struct job *j, uint64_t bytes, bool named)
 	int rc = fits(j, bytes);
 
 	if (rc == 0 && !expendable)
-		rc = did(j, is_blank(n, &expendable), "read");
+		rc = is_blank(j, &expendable);
 	if (rc == 0 && !expendable)
 		return set_err(
 			j->err, j->err_bytes, -EEXIST,

@@ -13,6 +13,7 @@
 static const uint64_t first_regions[] = { 0, 1, 2, 3, 4, 5, 16, 17, 18 };
 
 /* QEMU's docs/interop/qcow2.txt, "Header"; its limit is QCOW_MAX_L1_SIZE. */
+#define QCOW2_BACKING_OFFSET_AT 8
 #define QCOW2_L1_SIZE_AT 36
 #define QCOW2_L1_OFFSET_AT 40
 #define QCOW2_SNAPSHOTS_AT 60
@@ -103,21 +104,22 @@ int disk_digest_step(const struct sampled_disk *d, uint64_t disk_bytes, uint64_t
 	return 0;
 }
 
-/* Its L1 table points to nothing.  `buf` has the header. */
+/* Its L1 table points to nothing, and it is no overlay of another image.  `buf` has the header. */
 static int qcow2_is_empty(const struct sampled_disk *d, uint64_t disk_bytes, uint8_t *buf,
 			  bool *empty)
 {
 	uint32_t entries, snapshots;
-	uint64_t at, bytes, digest = 0;
+	uint64_t backing, at, bytes, digest = 0;
 	int rc;
 
+	memcpy(&backing, buf + QCOW2_BACKING_OFFSET_AT, sizeof(backing));
 	memcpy(&entries, buf + QCOW2_L1_SIZE_AT, sizeof(entries));
 	memcpy(&at, buf + QCOW2_L1_OFFSET_AT, sizeof(at));
 	memcpy(&snapshots, buf + QCOW2_SNAPSHOTS_AT, sizeof(snapshots));
 	at = be64toh(at);
 	bytes = (uint64_t)be32toh(entries) * 8;
-	if (snapshots != 0 || bytes == 0 || bytes > QCOW2_L1_BYTES_MAX || at > disk_bytes ||
-	    bytes > disk_bytes - at)
+	if (backing != 0 || snapshots != 0 || bytes == 0 || bytes > QCOW2_L1_BYTES_MAX ||
+	    at > disk_bytes || bytes > disk_bytes - at)
 		return 0;
 	rc = disk_digest_step(d, at + bytes, bytes, buf, &at, &digest);
 	*empty = rc == 0 && digest == 0;
@@ -146,4 +148,9 @@ int disk_is_blank(const struct sampled_disk *d, const struct sample_places *p,
 		rc = disk_digest_step(d, p->disk_bytes, 1, buf, &at, &digest);
 	*blank = rc == 0 && digest == 0;
 	return rc;
+}
+
+bool disk_blank_is_unproven(const struct sample_places *p, const uint64_t *digests)
+{
+	return digests[0] == SAMPLE_ZEROES && p->disk_bytes > BLANK_READ_BYTES;
 }

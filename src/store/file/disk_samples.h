@@ -46,10 +46,13 @@ int sample_digest(const struct sampled_disk *d, const struct sample_places *p, u
 		  uint8_t *buf, uint64_t *out);
 
 /* Blank: all samples are zeroes, and so are the first BLANK_READ_BYTES that are no hole; or it is
- * a qcow2 image without a cluster of data. */
+ * a qcow2 image without a cluster of data and without a backing file. */
 #define BLANK_READ_BYTES (UINT64_C(256) << 20)
 int disk_is_blank(const struct sampled_disk *d, const struct sample_places *p,
 		  const uint64_t *digests, uint8_t *buf, bool *blank);
+/* Of a disk that disk_is_blank() calls so: it may have data further on.  Such a disk has to be read
+ * to its end before it is overwritten. */
+[[nodiscard]] bool disk_blank_is_unproven(const struct sample_places *p, const uint64_t *digests);
 
 /* Reads up to `budget` bytes from *at on into *digest, and moves *at.  Zeroes leave the digest
  * alone, so that neither holes nor the disk's size count. */

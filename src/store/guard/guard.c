@@ -82,6 +82,14 @@ bool guard_outdated(struct guard *g)
 	return g->outdated;
 }
 
+bool guard_is_reading(struct guard *g)
+{
+	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
+		if (g->disk[i].unread)
+			return true;
+	return false;
+}
+
 uint64_t guard_unguarded(struct guard *g)
 {
 	return g->unguarded;
@@ -196,6 +204,31 @@ static void set_flag(struct guarded_disk *d, uint64_t flag, bool on)
 	*flags = on ? *flags | flag : *flags & ~flag;
 }
 
+void guard_end_reading(struct guarded_disk *d)
+{
+	d->unread = false;
+	if (!d->dropping)
+		set_flag(d, RECORDED_UNREAD, false);
+}
+
+/* The next store finds by its own reading what a new or a lost disk has. */
+int guard_found_content(struct guarded_disk *d)
+{
+	struct guard *g = d->guard;
+	int rc = 0;
+
+	d->content = true;
+	if (d->dropping) {
+		d->condition = DISKS_REPLACED;
+	} else if (g->record.is_new == 0) {
+		set_flag(d, RECORDED_CONTENT, true);
+		rc = found_changed(d);
+	}
+	guard_publish(g);
+	d->unread = false;
+	return rc;
+}
+
 static void flag_solid(struct guarded_disk *d)
 {
 	set_flag(d, RECORDED_SOLID, memchr(d->solid, true, d->places.n) != NULL);
@@ -256,6 +289,7 @@ static int withdraw(const struct guarded_write *w)
 	bool data = w->iov != NULL;
 
 	set_flag(d, RECORDED_AT_REST, false);
+	guard_end_reading(d);
 	for (unsigned int i = w->first; i < w->end; i++) {
 		if (!fills(w, i)) {
 			d->solid[i] = false;

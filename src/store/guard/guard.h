@@ -85,6 +85,9 @@ void guard_replaying(struct guard *g, bool on);
 void guard_summary(struct guard *g, struct disk_summary *out);
 /* The disks have changed since guard_open(), which alone can say what they are now. */
 bool guard_outdated(struct guard *g);
+/* A disk from elsewhere seems blank, but guard_digest() has not reached its end: nothing may
+ * overwrite it as blank.  A summary that is taken after `false` has the result.  Never blocks. */
+[[nodiscard]] bool guard_is_reading(struct guard *g);
 /* How often a disk may have been changed without a trace, since and with guard_open().  What
  * guard_open() has counted is counted again by the next one, until guard_refresh(). */
 uint64_t guard_unguarded(struct guard *g);
@@ -123,8 +126,13 @@ int guard_drop(struct guard *g, unsigned int disk, unsigned int disks);
 /* About every half minute: records what has been quiet since the last call.  `all`: the store
  * has stopped writing, and everything is recorded. */
 int guard_refresh(struct guard *g, bool all);
-/* Reads up to `budget` more bytes for the digest of new disks.  1: there is more to read. */
+/* Reads up to `budget` more bytes of a disk that seems blank, or for the digest of new disks.
+ * 1: there is more to read. */
 int guard_digest(struct guard *g, uint64_t budget);
+/* Before a first boot.  The backup has content on only these disks, and its others are blank.  The
+ * lineage's origin becomes the digest that the backup has if these are equal, unless they have too
+ * many data to be read at once. */
+[[nodiscard]] int guard_narrow_origin(struct guard *g, uint32_t disks);
 
 /* ---- the lineage ---- */
 
@@ -139,8 +147,9 @@ int guard_shared(struct guard *g);
 /* The disks are about to be overwritten by a copy of this lineage; NULL: version 0.1.0 sends it.
  * They are marked as torn already. */
 int guard_adopt(struct guard *g, const struct lineage *l);
-/* The disks count as they are now, whatever their condition.  `claim`: new ones are named as the
- * source.  named_ms: an administrator names them, at this time; else 0. */
+/* The disks count as they are now, whatever their condition.  named_ms: an administrator names them
+ * as the source, at this time; else 0.  `claim`: that order also covers the first backup's new
+ * disks, whenever their store starts. */
 int guard_accept(struct guard *g, bool claim, uint64_t named_ms);
 
 #endif

@@ -8,7 +8,34 @@
 #include "guard_priv.h"
 #include "util.h"
 
+/* ---- disks that seem blank; `reading` is held ---- */
+
+/* A write of the store's ends `unread` before it begins, so data that are found are not its own. */
+static int read_on(struct guarded_disk *d, uint64_t budget)
+{
+	struct guard *g = d->guard;
+	uint64_t digest = 0;
+	int rc = disk_digest_step(&g->config.disk[d->number], d->places.disk_bytes, budget, g->buf,
+				  &d->read_bytes, &digest);
+
+	if (rc != 0)
+		return rc;
+	pthread_mutex_lock(&g->lock);
+	if (d->unread && digest != 0)
+		rc = guard_found_content(d);
+	else if (d->read_bytes >= d->places.disk_bytes)
+		guard_end_reading(d);
+	pthread_mutex_unlock(&g->lock);
+	return rc == 0 && d->unread ? 1 : rc;
+}
+
 /* ---- the digest of new disks ---- */
+
+/* Which disk has the content counts. */
+static uint64_t after_disk(uint64_t digest)
+{
+	return digest * 31 + 1;
+}
 
 static bool wants_digest(struct guard *g)
 {
@@ -26,6 +53,9 @@ int guard_digest(struct guard *g, uint64_t budget)
 	int rc = 0;
 
 	pthread_mutex_lock(&g->reading);
+	for (unsigned int i = 0; rc == 0 && i < HELD_DISKS_MAX; i++)
+		if (g->disk[i].unread)
+			rc = read_on(&g->disk[i], budget);
 	while (rc == 0 && wants_digest(g)) {
 		unsigned int i = g->digest_disk;
 		uint64_t bytes = g->disk[i].content ? g->disk[i].places.disk_bytes : 0;
@@ -36,7 +66,7 @@ int guard_digest(struct guard *g, uint64_t budget)
 			rc = 1;
 		if (rc != 0)
 			break;
-		g->digest = g->digest * 31 + 1; /* which disk has the content counts */
+		g->digest = after_disk(g->digest);
 		g->digest_at = 0;
 		pthread_mutex_lock(&g->lock);
 		g->digested = ++g->digest_disk >= g->config.disks;
@@ -47,11 +77,56 @@ int guard_digest(struct guard *g, uint64_t budget)
 	return rc;
 }
 
+/* `reading` is held.  *out stays 0 if a disk has too many data. */
+static int digest_at_once(struct guard *g, uint32_t disks, uint64_t *out)
+{
+	constexpr uint64_t budget = UINT64_C(256) << 20;
+	uint64_t digest = 0;
+
+	for (unsigned int i = 0; i < g->config.disks; i++) {
+		uint64_t at = 0, bytes = (disks >> i & 1) != 0 ? g->disk[i].places.disk_bytes : 0;
+		int rc = disk_digest_step(&g->config.disk[i], bytes, budget, g->buf, &at, &digest);
+
+		if (rc != 0 || at < bytes)
+			return rc;
+		digest = after_disk(digest);
+	}
+	*out = digest | 1;
+	return 0;
+}
+
+int guard_narrow_origin(struct guard *g, uint32_t disks)
+{
+	struct disk_summary now;
+	uint64_t origin = 0;
+	int rc = 0;
+
+	guard_summary(g, &now);
+	pthread_mutex_lock(&g->reading);
+	if (now.condition == DISKS_NEW && disks != 0 && disks != now.content &&
+	    (disks & ~now.content) == 0)
+		rc = digest_at_once(g, disks, &origin);
+	pthread_mutex_lock(&g->lock);
+	g->narrow_origin = origin;
+	pthread_mutex_unlock(&g->lock);
+	pthread_mutex_unlock(&g->reading);
+	return rc;
+}
+
 /* ---- the lineage alone; `lock` is held ---- */
 
 static uint64_t draw(const struct guard *g)
 {
 	return g->config.ops->random(g->config.ctx);
+}
+
+static uint64_t origin_of(const struct guard *g)
+{
+	if (guard_condition(g) != DISKS_NEW)
+		return 0;
+	if (g->narrow_origin != 0)
+		return g->narrow_origin;
+	return g->digested ? g->digest | 1 : 0;
 }
 
 static struct lineage advanced(const struct guard *g, bool claim)
@@ -65,8 +140,7 @@ static struct lineage advanced(const struct guard *g, bool claim)
 	}
 	for (unsigned int i = 0; i < g->config.disks; i++)
 		content |= (uint32_t)g->disk[i].content << i;
-	lineage_found(&l, g->digested && guard_condition(g) == DISKS_NEW ? g->digest | 1 : 0,
-		      claim ? content : 0, draw(g));
+	lineage_found(&l, origin_of(g), claim ? content : 0, draw(g));
 	return l;
 }
 
@@ -83,6 +157,8 @@ static int set_lineage(struct guard *g, const struct lineage *l)
 		g->record.lineage = was;
 		g->record.is_new = was_new;
 	}
+	for (unsigned int i = 0; rc == 0 && i < g->config.disks; i++)
+		guard_end_reading(&g->disk[i]);
 	guard_publish(g);
 	return rc;
 }

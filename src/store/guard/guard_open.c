@@ -157,6 +157,9 @@ static int examine(struct guarded_disk *d, struct recorded_disk *was, struct rec
 	/* A stamp's evidence would be gone after the next reboot. */
 	if (times == EVIDENCE_WRITTEN && (was->flags & RECORDED_AT_REST) == 0)
 		was->flags |= RECORDED_CHANGED;
+	if (was->id != now->id || altered || times == EVIDENCE_WRITTEN ||
+	    (was->flags & RECORDED_UNREAD) != 0)
+		now->flags |= RECORDED_UNREAD;
 	now->flags |= RECORDED_UNGUARDED;
 	g->unguarded = 1;
 	return rc;
@@ -175,6 +178,7 @@ static int examine_added(struct guarded_disk *d, struct recorded_disk *now)
 		return rc;
 	}
 	d->condition = (now->flags & RECORDED_CONTENT) != 0 ? DISKS_REPLACED : DISKS_KNOWN;
+	now->flags |= RECORDED_UNREAD;
 	d->guard->maps_void = true;
 	return rc;
 }
@@ -287,6 +291,16 @@ static int compare_with_record(struct guard *g, struct recorded_disk *now)
 	return rc;
 }
 
+/* examine() and examine_added() have flagged each disk that may have come from elsewhere. */
+static void plan_reading(struct guarded_disk *d, const struct recorded_disk *now)
+{
+	d->unread = !d->content && disk_blank_is_unproven(&d->places, now->digest) &&
+		    (d->guard->record.is_new != 0 || d->dropping ||
+		     (now->flags & RECORDED_UNREAD) != 0);
+	if (!d->unread)
+		guard_end_reading(d);
+}
+
 static int find_condition(struct guard *g)
 {
 	const struct guard_config *c = &g->config;
@@ -305,6 +319,7 @@ static int find_condition(struct guard *g)
 	for (unsigned int i = 0; rc == 0 && i < c->disks; i++) {
 		g->disk[i].content = (now[i].flags & RECORDED_CONTENT) != 0;
 		g->disk[i].dropping = g->disk[i].condition != DISKS_KNOWN;
+		plan_reading(&g->disk[i], &now[i]);
 		if (!g->disk[i].dropping)
 			guard_note_solid(&g->disk[i]);
 	}

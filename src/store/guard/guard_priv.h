@@ -29,6 +29,8 @@ struct guarded_disk {
 	enum disks_condition condition;
 	bool dropping; /* guard_file() */
 	bool content;
+	_Atomic bool unread;	 /* as RECORDED_UNREAD */
+	uint64_t read_bytes;	 /* of such a disk; under `reading` */
 	struct disk_facts facts; /* the times as of the end of the last burst */
 	bool in_burst;
 	unsigned int in_flight;
@@ -53,6 +55,7 @@ struct guard {
 	struct guard_record record;
 	bool unsaved; /* the record in memory says less than the file: save before a write */
 	struct guarded_disk disk[HELD_DISKS_MAX];
+	uint64_t narrow_origin; /* guard_narrow_origin(); 0: none */
 	bool digested, maps_void, regrouped, replaying;
 	_Atomic uint64_t unguarded;
 	_Atomic bool outdated;
@@ -74,6 +77,10 @@ uint64_t guard_now_ms(const struct guard *g);
 int guard_stamp(struct guarded_disk *d, uint64_t writing);
 /* The store is about to change the mtime, and no sample. */
 int guard_begin_change(struct guarded_disk *d);
+/* An unread disk has turned out blank, or counts as it is. */
+void guard_end_reading(struct guarded_disk *d);
+/* An unread disk has data. */
+[[nodiscard]] int guard_found_content(struct guarded_disk *d);
 /* After digests were recorded. */
 void guard_note_solid(struct guarded_disk *d);
 

@@ -21,6 +21,7 @@
 #define RECORDED_CHANGED 8u    /* by another program, and the times may not show it again */
 #define RECORDED_SOLID 16u     /* a sample has data, whichever writes a loss of power takes back */
 #define RECORDED_UNGUARDED 32u /* guard_unguarded() may not have been heard yet */
+#define RECORDED_UNREAD 64u /* it came from elsewhere, seems blank, and was not read to its end */
 
 struct recorded_disk {
 	uint64_t flags, id, directory, bytes, mtime_ns, ctime_ns;

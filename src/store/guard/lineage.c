@@ -92,6 +92,14 @@ bool disks_went_back(const struct disk_summary *s, const struct disk_summary *ot
 	       progress_is_behind(&s->progress, &other->progress);
 }
 
+/* Only a guest's last epoch gives both nodes an id that their last copy did not have. */
+bool disks_ended_in_pair(const struct disk_summary *s)
+{
+	return s->has_progress && s->progress.line.family == s->lineage.family &&
+	       s->progress.line.count + 1 == s->lineage.count &&
+	       (s->lineage.flags & LINEAGE_UNSHARED) == 0;
+}
+
 /* Across an upgrade there are no common ids, and the ticket has chosen the primary. */
 static bool ticket_decides(const struct lineage *source, const struct lineage *target)
 {
@@ -103,9 +111,10 @@ static bool ticket_decides(const struct lineage *source, const struct lineage *t
 	       ((target->flags & LINEAGE_UPGRADED) != 0 && source->family != target->family);
 }
 
+/* Up to version 0.5.0 a first boot has recorded claims without an administrator's order. */
 static enum overwrite overwrite_new(const struct lineage *source, const struct disk_summary *target)
 {
-	if ((target->content & ~source->claims) == 0)
+	if (source->named_ms != 0 && (target->content & ~source->claims) == 0)
 		return OVERWRITE_YES;
 	if (source->origin == 0)
 		return OVERWRITE_NO;

@@ -15,8 +15,8 @@
  * back within it (progress.h).
  *
  * Disks that are new, or that another program has changed, descend from nothing.  They are
- * overwritten only if they are blank, or if an administrator has named the source since they
- * last changed.
+ * overwritten only if they are blank, if they equal the source before its first boot, or if an
+ * administrator has named the source since they last changed.
  */
 #ifndef REMUS_LINEAGE_H
 #define REMUS_LINEAGE_H
@@ -40,8 +40,8 @@ struct lineage {
 	uint64_t id[LINEAGE_IDS]; /* the newest first */
 	uint64_t origin;	  /* the content's digest at the first boot; 0: not known */
 	uint64_t named_ms;	  /* when an administrator last named the source; 0: never */
-	/* A bit for each disk that was named as the source at the first boot; until a backup has
-	 * adopted the lineage. */
+	/* A bit for each disk that was new when an administrator named the source; until a backup
+	 * has adopted the lineage.  That backup's store may have started after the order. */
 	uint64_t claims;
 	uint64_t flags;
 };
@@ -97,6 +97,9 @@ const char *lineage_note(const struct lineage *l, char text[LINEAGE_NOTE_BYTES])
 bool disks_lost_writes(const struct disk_summary *s);
 /* The lineage of `s` includes the other's, and yet `s` lacks writes that the other has. */
 bool disks_went_back(const struct disk_summary *s, const struct disk_summary *other);
+
+/* The guest was shut down with a connected backup, and has not run on these disks since. */
+[[nodiscard]] bool disks_ended_in_pair(const struct disk_summary *s);
 
 enum overwrite { OVERWRITE_NO, OVERWRITE_YES, OVERWRITE_UNDECIDED /* wait for a digest */ };
 

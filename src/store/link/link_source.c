@@ -326,6 +326,7 @@ static int judge_offer(struct link *l, const struct link_source *x, struct disk_
 		       struct discard_permit *permit)
 {
 	struct disk_summary source = x->theirs;
+	const bool reading = guard_is_reading(l->store->guard);
 	int rc = guard_check(l->store->guard);
 
 	if (rc != 0)
@@ -333,13 +334,20 @@ static int judge_offer(struct link *l, const struct link_source *x, struct disk_
 	store_summary(l->store, ours);
 	if (l->checks && !x->heard)
 		return -EBADMSG;
+	if (reading && (!l->checks || source.lineage.named_ms <= ours->changed_ms))
+		return link_fail(
+			l, 0,
+			"the backup is still reading its disks, to be sure that they are "
+			"blank: wait, or discard what they may hold by 'remusctl source' on "
+			"the primary");
 	if (l->checks) {
 		if ((source.lineage.flags & LINEAGE_UPGRADED) != 0)
 			source.lineage.flags |= LINEAGE_UNORDERED;
 		return judge(l, &source, ours, permit);
 	}
 	/* A primary of version 0.1.0 has only its ticket to show. */
-	*permit = decide_overwrite(ours, ours->content == 0 || ours->condition < DISKS_CHANGED);
+	*permit = decide_overwrite(ours, ours->content == 0 || ours->condition == DISKS_KNOWN ||
+						 ours->condition == DISKS_LOST);
 	if (discard_allowed(permit, COPY_DISK))
 		return 0;
 	source.condition = DISKS_KNOWN;

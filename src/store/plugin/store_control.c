@@ -277,7 +277,9 @@ void store_control_answer(struct store *s, const char *line,
 	else if (strcmp(line, "check") == 0)
 		rc = store_check(s);
 	else if (strcmp(line, "accept") == 0 || strcmp(line, "claim") == 0)
-		used(store_accept(s, line[0] == 'c'), answer);
+		used(store_accept(s, 0), answer);
+	else if (number_after(line, "accept", &n))
+		used(store_accept(s, (uint32_t)n), answer);
 	else if (number_after(line, "source", &n))
 		used(store_name_source(s, n), answer);
 	else if (strcmp(line, "valve open") == 0)

@@ -299,7 +299,7 @@ bool vm_source_accept(struct vm *vm, disks_done done)
 	if (vm->source.accepted || !vm_source_facts(vm, vm->source.attended, &f))
 		return true;
 	vm->source.accepted = true;
-	disks_request(vm->env.disks, boot_claims(&f) ? "claim" : "accept", 0, done, vm);
+	disks_request(vm->env.disks, "accept", boot_peers_content(&f), done, vm);
 	return false;
 }
 

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "env_calls.h"
+#include "ticket_register.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -14,6 +15,30 @@
 bool vm_source_runs(const struct vm *vm)
 {
 	return vm->primary != NULL && !vm_has_failed(vm);
+}
+
+/* Witnesses know of every run.  Without them, this node's ticket may be from before the last. */
+static enum peer_part peer_part(const struct vm *vm)
+{
+	const struct arbiter_request boot = { .move = ARBITER_COLD_BOOT, .needs_newest = true };
+	const struct ticket *own = arbiter_ticket(&vm->env);
+	const struct peer_report *report = &vm->source.peer;
+	const char *peer = env_peer(&vm->env)->name;
+	struct ticket latest;
+
+	if (vm->env.aops->judges) {
+		if (vm->env.aops->outlook(vm->env.arbiter, &boot, &latest) == OUTLOOK_REFUSED &&
+		    latest.generation > 0 && strcmp(ticket_last_holder(&latest), peer) == 0)
+			return PEER_RAN_LAST;
+		return PEER_HAD_NO_PART;
+	}
+	if (report->summary.lineage.family != 0 && report->generation > own->generation)
+		return PEER_RAN_LAST;
+	if (strcmp(own->holder, peer) == 0 && own->state == TICKET_ALONE)
+		return PEER_RAN_LAST;
+	if (strcmp(own->holder, peer) == 0 || strcmp(own->backup, peer) == 0)
+		return PEER_WAS_PARTNER;
+	return PEER_HAD_NO_PART;
 }
 
 bool vm_source_facts(const struct vm *vm, bool attended, struct boot_facts *out)
@@ -26,6 +51,9 @@ bool vm_source_facts(const struct vm *vm, bool attended, struct boot_facts *out)
 	*out = (struct boot_facts){ .here = *ours,
 				    .there = vm->source.peer.summary,
 				    .peer = vm_source_peer(vm),
+				    .peer_part = peer_part(vm),
+				    .accepts_loss = attended && vm_op_is(vm, OP_START) &&
+						    vm->op.asks.accepts_loss,
 				    .attended = attended,
 				    .older = vm_older_is(vm),
 				    .superseded = vm_older_than_third(vm) != NULL };
@@ -110,6 +138,19 @@ static const char *describe_both(const struct vm *vm, const struct boot_facts *f
 	return out;
 }
 
+/* Both nodes say the same. */
+static void explain_loss(const struct vm *vm, const char *blank, const char *other,
+			 const char *both, char *why, size_t bytes)
+{
+	snprintf(
+		why, bytes,
+		"%s has lost its disks, and those of %s may be older (%s): put the lost ones back%s; "
+		"otherwise 'remusctl source %s' on %s lets the guest boot there, and loses what it "
+		"wrote on %s alone",
+		blank, other, both, vm->env.cfg->nodes > 2 ? ", or use a node with newer ones" : "",
+		vm->env.cfg->name, other, blank);
+}
+
 static void explain(const struct vm *vm, const struct boot_facts *f, enum boot_choice choice,
 		    char *why, size_t bytes)
 {
@@ -159,6 +200,11 @@ static void explain(const struct vm *vm, const struct boot_facts *f, enum boot_c
 			 "here would discard %s's newer data",
 			 f->here.condition == DISKS_KNOWN ? "older" : "not the source", both,
 			 source, name, source);
+	else if (choice == BOOT_CONFLICT && f->here.condition == DISKS_KNOWN &&
+		 disks_are_blank(&f->there) && boot_may_lose_writes(f))
+		explain_loss(vm, peer, env_self(&vm->env)->name, both, why, bytes);
+	else if (choice == BOOT_CONFLICT && boot_has_lost_newest(f))
+		explain_loss(vm, env_self(&vm->env)->name, peer, both, why, bytes);
 	else if (choice == BOOT_CONFLICT)
 		snprintf(why, bytes,
 			 "neither node's disks are known to be the right ones (%s): run "

@@ -27,6 +27,7 @@ case_disks() {
 	cluster_start alpha beta
 	vm_files vm1 "interval = 200ms" "link_timeout = 5s"
 	sed -i '/^source/d' "$(host_dir alpha etc)/vm1.conf" "$(host_dir beta etc)/vm1.conf"
+	guest_disk "$(vm_image beta)" "$VM_DISK" 4
 	before=$(sha256sum "$(vm_image alpha)" "$(vm_image beta)")
 	create_vm1
 	wait_for 60 "both disks in crm_mon" shows \
@@ -69,6 +70,12 @@ case_disks() {
 	on "$P" pcs node unstandby "$B"
 	on "$P" rm /var/lib/remus/vm1.img
 	on "$P" truncate -s 64K /var/lib/remus/vm1.img
+	on "$P" pcs resource enable vm1-clone
+	wait_for 90 "the lost disks in crm_mon" shows \
+		"remus-vm1-disks.*$P has lost its disks.*remusctl source vm1' on $good"
+	wait_for 60 "rest in the cluster" idle
+	[ -z "$(where_promoted vm1-clone)" ]
+	on "$good" remusctl source vm1
 	enabled
 	[ "$P" = "$good" ]
 	guest_has day friday

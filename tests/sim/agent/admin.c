@@ -479,13 +479,8 @@ static void boot_always(struct task *t, struct sim_vm *v)
 	EACH_INSTANCE(i, v) /* for the restart that a new parameter causes */
 		if (is_member(i->node) && i->d.pid != 0)
 			executor_fail(i);
-		else if (v->tried_other_disks)
-			admin_bans(i);
 	await(t, has_guest, v, 60 * SECOND);
 	v->boots_always = false;
-	here = largest_partition();
-	if (v->tried_other_disks && !t->killed)
-		admin_undoes();
 }
 
 void admin_attends(struct task *t)
@@ -496,8 +491,15 @@ void admin_attends(struct task *t)
 	EACH_VM(v) {
 		if (v->disabled)
 			continue;
-		if (agent_advising(v, "--ban") != NULL) {
-			(v->tried_other_disks ? boot_always : try_other_disks)(t, v);
+		struct instance *advised = agent_advising(v, "'remusctl source");
+
+		if (!v->tried_other_disks && agent_advising(v, "--ban") != NULL) {
+			try_other_disks(t, v);
+		} else if (advised != nullptr &&
+			   (agent_advising(v, "--ban") == advised ||
+			    agent_advising(v, "was reinstalled") == advised)) {
+			obey(t, advised, "'remusctl source VM' loses writes");
+			pause_ms(t, 20 * SECOND);
 		} else if (admin_obeys_status(t, v) != NO_COMMAND) {
 			pause_ms(t, 20 * SECOND);
 		} else {

@@ -619,7 +619,7 @@ void images_destroy(struct instance *i);
 bool images_open(struct instance *i); /* the store starts; false: not on these drives */
 void images_close(struct instance *i);
 const struct disk_summary *images_summary(const struct instance *i); /* NULL: no store runs */
-void images_accept(struct instance *i, bool claims);		     /* for a boot */
+void images_accept(struct instance *i);				     /* for a boot */
 void images_name_source(struct instance *i);
 bool images_journal_works(const struct instance *i);
 /* As an epoch on both nodes; with `backup` NULL, straight to the disk. */

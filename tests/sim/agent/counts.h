@@ -31,7 +31,7 @@ struct counts {
 	 * one_action       With batch-limit=1, failing fencing leaves no turn for a promotion or a new
 	 *                  backup.  Without witnesses, starts on a hung state directory take all turns.
 	 * unnoticed        A protected primary is not survived, for a fault that its status may not show yet.
-	 * destroyed        A reinstallation or rollback has destroyed the only disks with all writes.
+	 * destroyed        A rollback has destroyed the only disks with all writes.
 	 * last_seat        One of three hosts is off, and a remaining voter cannot store its vote in time.
 	 * unseen_rollback  Older disks boot after a rollback that no node can show, or after every host
 	 *                  that is up was reinstalled.

@@ -156,11 +156,9 @@ enum boot_choice decisions_boot(const struct instance *i, bool attended)
 
 void decisions_accept_disks(struct instance *i)
 {
-	struct boot_facts f;
-
-	if (!vm_source_facts(vm_of(i), i->d.attended, &f))
+	if (images_summary(i) == nullptr)
 		die("a guest boots without a store");
-	images_accept(i, boot_claims(&f));
+	images_accept(i);
 }
 
 void decisions_restored(struct instance *i)
@@ -190,7 +188,8 @@ struct arbiter_request decisions_request(struct instance *i, enum arbiter_move m
 		return r;
 	if (r.peer_is_dead)
 		r.told.generation = max_u64(r.told.generation, peer->generation);
-	r.outdoes_peer = i->d.attended || decisions_boot(i, false) == BOOT_ONLY_HERE;
+	r.outdoes_peer = (i->d.attended && peer->summary.condition == DISKS_KNOWN) ||
+			 decisions_boot(i, false) == BOOT_ONLY_HERE;
 	return r;
 }
 

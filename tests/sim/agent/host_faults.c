@@ -114,7 +114,7 @@ static void cut_one_way(void)
 
 static void reinstall(struct node *n)
 {
-	bool keeps_images = pick(3) != 0;
+	bool keeps_images = pick(2) != 0;
 
 	if (n->up)
 		fault_power_off(n);

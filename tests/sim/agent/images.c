@@ -121,10 +121,10 @@ void images_depart(struct images *s)
 	s->departed = true;
 }
 
-void images_accept(struct instance *i, bool claims)
+void images_accept(struct instance *i)
 {
 	if (i->images->files.summary.condition == DISKS_NEW)
-		advance(&i->images->files.summary, claims);
+		advance(&i->images->files.summary, false);
 }
 
 void images_name_source(struct instance *i)

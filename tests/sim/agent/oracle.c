@@ -119,6 +119,17 @@ static bool nobody_remembers(struct sim_vm *v)
 	return true;
 }
 
+/* A rollback of the only host with all writes takes the evidence along.  A reinstallation does not:
+ * the other nodes see a host without state. */
+static bool loss_is_unseen(const struct instance *booting)
+{
+	EACH_INSTANCE(i, booting->vm)
+		if (i->rolled_back)
+			return images_are_usable(booting) ||
+			       !any_node_has(booting->vm, false, nullptr);
+	return false;
+}
+
 /* The disks that a guest uses are the truth from here on. */
 static void judge_disks(struct instance *i, const char *verb)
 {
@@ -128,7 +139,7 @@ static void judge_disks(struct instance *i, const char *verb)
 		return;
 	if (v->may_lose_writes)
 		counts->ordered_loss++;
-	else if (v->destroyed && (images_are_usable(i) || !any_node_has(v, false, NULL)))
+	else if (v->destroyed && loss_is_unseen(i))
 		counts->destroyed++;
 	else if (!runs(i) && (rollback_is_unseen(i) || nobody_remembers(v)))
 		counts->unseen_rollback++;

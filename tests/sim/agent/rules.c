@@ -13,6 +13,7 @@
 
 #include "arbiter_witness_priv.h"
 #include "basics.h"
+#include "boot_choice.h"
 #include "fence_guard.h"
 #include "primary.h"
 #include "progress.h"
@@ -101,6 +102,8 @@ static const struct {
 	[IGNORES_RIVAL] = { "ignores-rival", WITHOUT_WITNESSES, .troubles = "fence-race" },
 	/* A node that returns boots before it has met its peer. */
 	[BOOTS_UNMET] = { "boots-unmet", WITHOUT_WITNESSES, .troubles = "fence-race" },
+	/* Any disks boot if the peer's are blank, whatever the ticket says. */
+	[OUTDOES_BLANK] = { "outdoes-blank", ANY_CLUSTER, .troubles = "forgetting" },
 };
 
 const char *const *rule_names(void)
@@ -240,6 +243,14 @@ WRAP(bool, progress_is_behind, const struct disk_progress *a, const struct disk_
 }
 
 /* ---- remusd ---- */
+
+WRAP(enum boot_choice, boot_choose, const struct boot_facts *f)
+{
+	if (broken == OUTDOES_BLANK && f->peer == PEER_DISKS_HEARD && f->there.content == 0 &&
+	    f->here.condition == DISKS_KNOWN && f->here.content != 0 && !f->here.torn)
+		return BOOT_ONLY_HERE;
+	return __real_boot_choose(f);
+}
 
 WRAP(const char *, vm_takeover_obstacle, const struct vm *vm)
 {

@@ -163,7 +163,6 @@ static void boot_by_the_tickets(void **state)
 		{ OLD "cluster=5 alone(a);disks_boot=only-here;" THREE, "yes 5", NULL },
 		{ OLD "cluster=5 alone(c);disks_boot=only-here;" THREE, "refuse", NULL },
 		{ OLD "cluster=5 protected(a,c);disks_boot=only-here;" THREE, "refuse", NULL },
-		{ OLD "cluster=5 none;disks_boot=only-here;" THREE, "refuse", NULL },
 		{ OLD "cluster=5 none;disks_boot=only-here;" TWO, "yes 5", NULL },
 	};
 
@@ -175,10 +174,15 @@ static void boot_after_the_holder_lost_its_disks(void **state)
 {
 	static const struct row rows[] = {
 		{ "gone=c;tickets=c 3 protected(a,c)", "yes 5", NULL },
-		{ "gone=c;tickets=c 5 protected(a,c)", "refuse", "c may have newer ones than b" },
-		{ "gone=c;tickets=c 4 alone(a)", "refuse", "c may have newer ones than b" },
-		{ "gone=;tickets=", "refuse", "c may have newer ones than b" },
-		{ "gone=c;tickets=c 5 protected(a,c);cold_boot=always", "yes 5", NULL },
+		{ "gone=c;tickets=c 5 protected(a,c)", "yes 5", NULL },
+	};
+	/* The guest was shut down, and the ticket names no node. */
+	static const struct row ended[] = {
+		{ "gone=c;tickets=a 5 none", "yes 5", NULL },
+		{ "gone=c;tickets=a 3 none", "refuse", NULL },
+		{ "gone=c;tickets=c 3 none", "yes 5", NULL },
+		{ "gone=c;tickets=c 5 none", "refuse", NULL },
+		{ "gone=;tickets=", "refuse", NULL },
 	};
 	/* The holder itself was reinstalled, and an administrator has chosen its disks. */
 	static const struct row chosen = { "gone=c;tickets=c 5 alone(b)", "yes 5", NULL };
@@ -187,6 +191,9 @@ static void boot_after_the_holder_lost_its_disks(void **state)
 	check("boot",
 	      NODE IDLE THREE "ticket=4 protected(a,b);cluster=5 alone(a);disks_boot=only-here;",
 	      rows, ARRAY_LEN(rows));
+	check("boot",
+	      NODE IDLE THREE "ticket=4 protected(a,b);cluster=5 none;disks_boot=only-here;", ended,
+	      ARRAY_LEN(ended));
 	check("boot", NODE IDLE THREE "cluster=5 alone(b);disks_boot=only-here;", &chosen, 1);
 }
 

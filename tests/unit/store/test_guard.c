@@ -288,6 +288,7 @@ static void a_qcow2_image_is_blank_without_clusters_and_snapshots(void **state)
 	static const size_t spoilt[] = {
 		3 * CLUSTER + 5,  /* an L2 table for the first half */
 		3 * CLUSTER + 13, /* for the second */
+		15,		  /* a backing file */
 		63,		  /* snapshots */
 		36,		  /* an L1 table of 512 MiB */
 		40,		  /* behind the end */

@@ -186,7 +186,7 @@ static void a_boot_waits_for_the_digests_of_new_disks(void **state)
 	assert_int_equal(boot_choose(&f), BOOT_CONFLICT);
 }
 
-static void disks_that_lack_the_last_writes_boot_only_if_the_others_cannot(void **state)
+static void disks_that_lack_the_last_writes_boot_only_by_an_order(void **state)
 {
 	struct boot_facts f = { known(3, 0), known(3, 0), .attended = true, .older = true };
 
@@ -200,9 +200,79 @@ static void disks_that_lack_the_last_writes_boot_only_if_the_others_cannot(void 
 	lineage_advance(&f.here.lineage, 9);
 	assert_int_equal(boot_choose(&f), BOOT_THERE);
 	f.there = (struct disk_summary){ .condition = DISKS_NEW };
+	assert_int_equal(boot_choose(&f), BOOT_CONFLICT);
+	f.accepts_loss = true;
 	assert_int_equal(boot_choose(&f), BOOT_ONLY_HERE);
 	f.superseded = true; /* a third node has better ones */
 	assert_int_equal(boot_choose(&f), BOOT_THERE);
+}
+
+static void a_first_boot_claims_no_other_content(void **state)
+{
+	const struct disk_summary image = { .condition = DISKS_NEW, .content = 1, .digest = 3 };
+	struct boot_facts f = { image, image, .peer = PEER_DISKS_HEARD, .source = SOURCE_HERE };
+
+	(void)state;
+	f.there.digest = 5;
+	f.there.changed_ms = 100;
+	assert_int_equal(boot_choose(&f), BOOT_YES);
+	f.here.digest = 0; /* they may be equal */
+	assert_int_equal(boot_choose(&f), BOOT_WAIT);
+	f.there.bytes = 512;
+	assert_int_equal(boot_choose(&f), BOOT_YES);
+	f.source = SOURCE_PEER;
+	assert_int_equal(boot_choose(&f), BOOT_THERE);
+
+	f.here = known(3, LINEAGE_UNSHARED);
+	f.here.lineage.claims = 1; /* as version 0.5.0 has recorded it */
+	assert_false(overwrites(f.here, f.there));
+	assert_int_equal(boot_choose(&f), BOOT_YES);
+	f.peer_part = PEER_WAS_PARTNER;
+	assert_int_equal(boot_choose(&f), BOOT_CONFLICT);
+	f.here.lineage.named_ms = 50;
+	assert_true(overwrites(f.here, f.there));
+}
+
+static void a_peer_that_remembers_its_lost_disks_tells_whether_these_are_older(void **state)
+{
+	struct boot_facts f = { known(3, 0), known(3, 0), .peer = PEER_DISKS_HEARD,
+				.peer_part = PEER_WAS_PARTNER };
+
+	(void)state;
+	f.there.condition = DISKS_LOST;
+	f.there.content = 0;
+	f.there.changed_ms = 100;
+	assert_int_equal(boot_choose(&f), BOOT_ONLY_HERE);
+	lineage_advance(&f.there.lineage, 7);
+	f.attended = true;
+	for (f.there.condition = DISKS_LOST; f.there.condition <= DISKS_REPLACED;
+	     f.there.condition++, f.there.content = 1)
+		assert_int_equal(boot_choose(&f), BOOT_CONFLICT);
+	f.there.condition = DISKS_LOST;
+	f.here.lineage.named_ms = 101;
+	assert_int_equal(boot_choose(&f), BOOT_ONLY_HERE);
+}
+
+static void a_reinstalled_peer_overrules_no_ticket(void **state)
+{
+	struct boot_facts f = { known(3, 0),
+				{ .condition = DISKS_NEW, .changed_ms = 100 },
+				.peer = PEER_DISKS_HEARD };
+
+	(void)state;
+	assert_int_equal(boot_choose(&f), BOOT_YES);
+	f.peer_part = PEER_WAS_PARTNER;
+	f.here.has_progress = true;
+	f.here.progress.line = (struct disk_line){ 3, 1 };
+	assert_int_equal(boot_choose(&f), BOOT_CONFLICT);
+	f.here.lineage.count++; /* by the last epoch */
+	assert_int_equal(boot_choose(&f), BOOT_YES);
+	f.peer_part = PEER_RAN_LAST;
+	assert_int_equal(boot_choose(&f), BOOT_CONFLICT);
+	f.here.lineage.named_ms = 101; /* before that pairing, and the new host's clock is behind */
+	assert_int_equal(boot_choose(&f), BOOT_CONFLICT);
+	lineage_advance(&f.here.lineage, 7);
+	assert_int_equal(boot_choose(&f), BOOT_ONLY_HERE);
 }
 
 static void disks_that_went_back_neither_boot_nor_overwrite(void **state)
@@ -255,7 +325,11 @@ int main(void)
 		cmocka_unit_test(an_old_ancestor_is_included_unless_it_went_its_own_way),
 		cmocka_unit_test(across_an_upgrade_the_ticket_decides),
 		cmocka_unit_test(a_boot_waits_for_the_digests_of_new_disks),
-		cmocka_unit_test(disks_that_lack_the_last_writes_boot_only_if_the_others_cannot),
+		cmocka_unit_test(disks_that_lack_the_last_writes_boot_only_by_an_order),
+		cmocka_unit_test(a_first_boot_claims_no_other_content),
+		cmocka_unit_test(
+			a_peer_that_remembers_its_lost_disks_tells_whether_these_are_older),
+		cmocka_unit_test(a_reinstalled_peer_overrules_no_ticket),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -323,7 +323,7 @@ static void another_disk_file_is_not_written_to(void **state)
 	assert_int_equal(store_write(s, 0, 0, "bad", 3), -EROFS);
 	assert_int_equal(store_through(s), -ESTALE);
 	assert_int_equal(store_takeover(s, 1), -ESTALE);
-	assert_int_equal(store_accept(s, true), -ESTALE);
+	assert_int_equal(store_accept(s, 0), -ESTALE);
 	assert_int_equal(store_read(s, 0, 0, got, 3), 0);
 	assert_memory_equal(got, "old", 3);
 	store_close(s);

@@ -904,7 +904,7 @@ static void what_others_wrote_meanwhile_is_copied_too(void **state)
 	assert_int_equal(pwrite(fd, guest + 3000000, 700, 3000000), 700);
 	close(fd);
 	start(owner, 0);
-	assert_int_equal(store_accept(owner->store, false), 0);
+	assert_int_equal(store_accept(owner->store, 0), 0);
 	end_equal();
 }
 
