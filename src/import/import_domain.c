@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <glob.h>
 #include <stdlib.h>
+#include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -225,9 +226,12 @@ static int write_random_password(const char *path, char *err, size_t err_bytes)
 	static const char letters[] =
 		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+.";
 	char text[] = "........\n";
+	uint8_t random[8];
 
-	for (size_t i = 0; text[i] != '\n'; i++)
-		text[i] = letters[arc4random_uniform(sizeof(letters) - 1)];
+	if (getrandom(random, sizeof(random), 0) != sizeof(random))
+		return set_err(err, err_bytes, -errno, "getrandom: %s", strerror(errno));
+	for (size_t i = 0; i < sizeof(random); i++)
+		text[i] = letters[random[i] % (sizeof(letters) - 1)];
 	return private_file_write(path, text, strlen(text), err, err_bytes);
 }
 
