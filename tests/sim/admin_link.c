@@ -57,6 +57,11 @@ int verify_note_named(struct store *s)
 	return 0;
 }
 
+void verify_dispute(struct store *, struct place_range)
+{
+	world.primary->owed = world.broken != NO_VERIFICATION;
+}
+
 /* ---- the link ---- */
 
 /* The primary, if it lives, gets the ticket and goes on alone. */

@@ -11,6 +11,7 @@
 #include "discard.h"
 #include "pairing.h"
 #include "store_priv.h"
+#include "verify.h"
 
 #define ROWS_AT (STORE_FRAME_HEADER_BYTES + WORD_HEAD_BYTES)
 #define NAME_IT "'remusctl status' shows both; 'remusctl source' on one node discards the other's"
@@ -244,6 +245,7 @@ void source_compare(struct store *s, const struct link_source *x, struct todo *c
 		const uint64_t *theirs = x->samples + (size_t)d * SAMPLES_MAX;
 		uint64_t ours[SAMPLES_MAX];
 		struct sample_places places;
+		unsigned int differing = 0;
 		char text[200];
 
 		guard_samples(s->guard, d, &places, ours);
@@ -252,14 +254,17 @@ void source_compare(struct store *s, const struct link_source *x, struct todo *c
 			    theirs[i] == SAMPLE_UNKNOWN ||
 			    is_marked(todo[d], places.at[i] / s->region_bytes * s->region_bytes))
 				continue;
-			snprintf(text, sizeof(text),
-				 "%s differs from the backup's where neither dirty bitmap has a "
-				 "bit: a full resync follows",
-				 s->config.disk[d].name);
-			s->config.say(text);
-			todo_mark(todo[d], 0, s->disk[d].bytes);
-			break;
+			verify_dispute(s, place_range(d, places.at[i], SAMPLE_BYTES));
+			differing++;
 		}
+		if (differing == 0)
+			continue;
+		snprintf(
+			text, sizeof(text),
+			"%s differs from the backup's in %u samples where neither dirty bitmap has "
+			"a bit: the disks will be verified",
+			s->config.disk[d].name, differing);
+		s->config.say(text);
 	}
 }
 

@@ -40,7 +40,7 @@ int source_judge(struct link *l, const struct link_source *x, const struct word 
 struct disk_progress source_progress(const struct link_source *x, const struct word *have);
 /* Whether the backup enlarges this disk by itself. */
 bool source_grows(const struct link *l, const struct link_source *x, unsigned int disk);
-/* `todo` has all that the maps know.  A disk whose other samples differ is marked as a whole. */
+/* `todo` has all that the maps know.  Other samples that differ are disputed (verify.h). */
 void source_compare(struct store *s, const struct link_source *x, struct todo *const *todo);
 /* `frame`: STORE_FRAME_MAX bytes. */
 int source_offer(struct link *l, uint8_t *frame);

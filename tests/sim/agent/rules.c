@@ -94,7 +94,7 @@ static const struct {
 	[TRUSTS_ANY_MAP] = { "trust-any-map", ANY_CLUSTER, .troubles = "forgetting" },
 	/* Disks that were rolled back count as new as their peer's. */
 	[NO_PROGRESS] = { "no-progress", ANY_CLUSTER, .troubles = "forgetting" },
-	/* verify_may_repair() lets disks that are in doubt overwrite their replica. */
+	/* is_to_repair() lets disks that are in doubt overwrite their replica. */
 	[REPAIRS_IN_DOUBT] = { "repairs-in-doubt", ANY_CLUSTER, .troubles = "",
 			       .masked_by = "no verification runs, so the rule has no seam",
 			       .found_by = "tests/store/test_rollback.sh" },

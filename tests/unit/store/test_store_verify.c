@@ -631,6 +631,18 @@ static void a_resync_spares_what_only_the_backup_knows(void **)
 	assert_false(has(backup, PLACE + 5000, "rot"));
 }
 
+static void a_sample_that_differs_starts_no_full_resync(void **)
+{
+	damage(primary, 0, 5000, "rot");
+	await_clean_maps();
+	restart(primary);
+	restart(backup);
+	connect_with(CURRENT);
+	assert_false(has(backup, 5000, "rot"));
+	finish();
+	assert_int_equal(status(primary).unrepaired_bytes, UNIT);
+}
+
 static void a_blank_backup_ends_the_dispute(void **)
 {
 	find_rot(backup);
@@ -758,6 +770,7 @@ int main(void)
 		CASE(a_takeover_decides_nothing),
 		CASE(a_resync_spares_a_difference),
 		CASE(a_resync_spares_what_only_the_backup_knows),
+		CASE(a_sample_that_differs_starts_no_full_resync),
 		CASE(a_blank_backup_ends_the_dispute),
 		cmocka_unit_test_prestate_setup_teardown(bad_blocks_do_not_restart_a_pass, set_up,
 							 tear_down, &slower),
