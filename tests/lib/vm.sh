@@ -11,8 +11,7 @@ VM_TAP=${VM}t0
 CLIENT_IP=10.77.2.100
 
 # vm_lab [KEY=VALUE...]: the lines go into the definition.  VM_DISK=SIZE before
-# gives the guest a disk, which redis uses.  Each host formats its own image, for
-# a cluster may boot the guest on either; so they differ until one is copied.
+# gives the guest a disk, which redis uses.  beta's image is blank.
 # VM_DISK_SHARED=yes: both have the same one.
 # VM_DISK_FILL=MIB: so much on it is noise, which cannot be packed.
 # VM_WORDS: more of the guest's command line.
@@ -83,9 +82,9 @@ vm_define() {
 		echo "disk     = /var/lib/remus/$VM.img${VM_DISK_SHARED:+ shared}" \
 			>>"$dir/$VM.conf"
 		guest_disk "$(vm_image alpha)" "$VM_DISK" "${VM_DISK_FILL:-0}"
-		# More, so that something is there where alpha has nothing.
+		rm -f "$(vm_image beta)"
 		[ -n "${VM_DISK_SHARED:-}" ] ||
-			guest_disk "$(vm_image beta)" "$VM_DISK" $((${VM_DISK_FILL:-0} + 4))
+			(umask 077; truncate -r "$(vm_image alpha)" "$(vm_image beta)")
 		[ -z "${VM_DISK_SHARED:-}" ] ||
 			ln -f "$(vm_image alpha)" "$(vm_image beta)"
 	fi
