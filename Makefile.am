@@ -81,11 +81,13 @@ AM_CPPFLAGS = \
 	-DREMUS_SBINDIR='"$(sbindir)"' \
 	-DREMUS_OCFDIR='"$(ocfdir)"' \
 	-DREMUS_PKGLIBDIR='"$(pkglibdir)"'
-REMUS_CFLAGS = -std=c$(C_STANDARD) $(WARN_CFLAGS) $(HARDEN_CFLAGS) \
+SOURCE_CFLAGS = -std=c23 $(WARN_CFLAGS) \
 	$(LIBQB_CFLAGS) $(GNUTLS_CFLAGS) $(JANSSON_CFLAGS) $(XXHASH_CFLAGS) $(ZSTD_CFLAGS) $(LIBNBD_CFLAGS) \
 	$(LIBNL_ROUTE_CFLAGS) $(LIBCURL_CFLAGS) $(XML_CFLAGS) $(CMAP_CFLAGS)
-AM_CFLAGS = $(REMUS_CFLAGS) $(PIE_CFLAGS) $(SAN_CFLAGS) $(FUZZ_CFLAGS)
-AM_LDFLAGS = $(NEEDED_LDFLAGS) $(HARDEN_LDFLAGS) $(PIE_LDFLAGS)
+REMUS_CFLAGS = $(SOURCE_CFLAGS) $(HARDEN_CFLAGS)
+AM_CFLAGS = $(REMUS_CFLAGS) $(SAN_CFLAGS) $(FUZZ_CFLAGS)
+# Most programs are linked with all libraries, and GCC as its makers configure it drops none.
+AM_LDFLAGS = -Wl,--as-needed
 
 EXTRA_DIST = autogen.sh m4/remus.m4 .clang-format .clang-tidy tests/.clang-tidy
 CLEANFILES =
@@ -183,13 +185,12 @@ check-valgrind: $(check_PROGRAMS) $(bin_PROGRAMS) $(sbin_PROGRAMS)
 .PHONY: check-valgrind
 
 # The lint of the C files, or of some: make tidy FILES=src/store/guard/guard.c
-# Without _FORTIFY_SOURCE, whose macros hide the calls of the C library from the checks.
 LINT_C = $(BASH_PATH) $(top_srcdir)/tests/lib/lint_c.sh
 tidy: config.h
 	@$(LINT_C) tidy $(FILES) -- $(DEFS) $(DEFAULT_INCLUDES) $(AM_CPPFLAGS) $(CPPFLAGS) \
-		$(REMUS_CFLAGS) $(COROSYNC_CFLAGS) $(LIBMICROHTTPD_CFLAGS) $(LIBXML2_CFLAGS) \
+		$(SOURCE_CFLAGS) $(COROSYNC_CFLAGS) $(LIBMICROHTTPD_CFLAGS) $(LIBXML2_CFLAGS) \
 		$(NBDKIT_CFLAGS) $(RECOVERY_CFLAGS) $(XENLIGHT_CFLAGS) $(CMOCKA_CFLAGS) \
-		-std=gnu23 -U_FORTIFY_SOURCE -Wno-error -Wno-unknown-warning-option
+		-std=gnu23 -Wno-error
 format:
 	@$(LINT_C) format $(FILES)
 .PHONY: tidy format

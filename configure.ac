@@ -12,6 +12,7 @@ AM_SILENT_RULES([yes])
 
 AC_CANONICAL_HOST
 AC_PROG_CC
+REMUS_NEEDS_COMPILER
 AM_PROG_AS
 AC_PROG_RANLIB
 AM_PROG_AR
@@ -140,50 +141,21 @@ AC_ARG_ENABLE([sanitizers],
 	[], [enable_sanitizers=no])
 AC_ARG_ENABLE([fuzzers],
 	[AS_HELP_STRING([--enable-fuzzers],
-		[build tests/fuzz with libFuzzer (needs CC=clang)])],
+		[build tests/fuzz with libFuzzer (needs CC=clang-22)])],
 	[], [enable_fuzzers=no])
 
-dnl The language is C23.  Debian 12's compilers know it by its draft's name.
-remus_std=
-REMUS_TRY_CFLAG([-std=c23], [remus_std])
-AS_IF([test -z "$remus_std"], [REMUS_TRY_CFLAG([-std=c2x], [remus_std])])
-AS_IF([test -z "$remus_std"],
-	[AC_MSG_ERROR([$CC does not compile C23: use GCC 16, or at least GCC 12 or clang 14])])
-AC_SUBST([C_STANDARD], [${remus_std#*=c}])
-
-WARN_CFLAGS=
-for flag in -Wall -Wextra -Wshadow -Wvla -Wmissing-prototypes -Wformat=2
-do
-	REMUS_TRY_CFLAG([$flag], [WARN_CFLAGS])
-done
+WARN_CFLAGS="-Wall -Wextra -Wshadow -Wvla -Wmissing-prototypes -Wformat=2"
 AS_IF([test "x$enable_werror" = xyes], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])
 
+dnl -fhardened leaves out what CFLAGS or -fPIC decide otherwise, and warns of that (gcc(1), -Whardened).
+dnl It would also zero the variables and check the calls that the sanitizers judge better.
 HARDEN_CFLAGS=
-HARDEN_LDFLAGS=
-PIE_CFLAGS=
-PIE_LDFLAGS=
-AS_IF([test "x$enable_hardening" != xno], [
-	REMUS_TRY_CFLAG([-fstack-protector-strong], [HARDEN_CFLAGS])
-	REMUS_TRY_CFLAG([-fstack-clash-protection], [HARDEN_CFLAGS])
-	REMUS_TRY_CFLAG([-fcf-protection], [HARDEN_CFLAGS])
-	REMUS_TRY_LDFLAG([-Wl,-z,relro], [HARDEN_LDFLAGS])
-	REMUS_TRY_LDFLAG([-Wl,-z,now], [HARDEN_LDFLAGS])
-	REMUS_TRY_CFLAG([-fPIE], [PIE_CFLAGS])
-	REMUS_TRY_LDFLAG([-pie], [PIE_LDFLAGS])
-	dnl glibc only warns when it is asked to fortify without optimisation,
-	dnl and the sanitizers do its work better.
-	AS_CASE([" $CFLAGS "],
-		[*" -O0 "*], [],
-		[*" -O"*], [AS_IF([test "x$enable_sanitizers" != xyes],
-			[REMUS_TRY_CFLAG([-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2],
-				[HARDEN_CFLAGS])])])
+HARDEN_SO_LDFLAGS=
+AS_IF([test "x$enable_hardening$enable_sanitizers$enable_fuzzers" = xyesnono], [
+	HARDEN_CFLAGS="-fhardened -Wno-hardened"
+	dnl With -shared it passes nothing to the linker, and no option silences that warning.
+	HARDEN_SO_LDFLAGS="-fno-hardened -Wl,-z,relro,-z,now"
 ])
-
-dnl Most programs are linked with all libraries.  Debian's gcc drops those that are not used,
-dnl but one that is built from GCC's sources does not.
-NEEDED_LDFLAGS=
-REMUS_TRY_LDFLAG([-Wl,--as-needed], [NEEDED_LDFLAGS])
-AC_SUBST([NEEDED_LDFLAGS])
 
 SAN_CFLAGS=
 AS_IF([test "x$enable_sanitizers" = xyes], [
@@ -191,7 +163,7 @@ AS_IF([test "x$enable_sanitizers" = xyes], [
 	SAN_CFLAGS="$AX_SAN -fno-sanitize-recover=undefined -fno-omit-frame-pointer"
 	dnl Under the sanitizers gcc loses the ranges of loop counters, and warns of what cannot
 	dnl happen (gcc(1), -fsanitize=undefined).  Other builds keep the warning.
-	REMUS_TRY_CFLAG([-Wno-format-truncation], [SAN_CFLAGS])
+	SAN_CFLAGS="$SAN_CFLAGS -Wno-format-truncation"
 	remus_save_CFLAGS=$CFLAGS
 	CFLAGS="$CFLAGS $AX_SAN"
 	AC_MSG_CHECKING([whether $CC links with $AX_SAN])
@@ -214,16 +186,14 @@ AS_IF([test "x$enable_fuzzers" = xyes], [
 		{ return d == NULL && n > 0; }]])],
 		[AC_MSG_RESULT([yes])],
 		[AC_MSG_RESULT([no])
-		AC_MSG_ERROR([--enable-fuzzers needs clang and its runtime library])])
+		AC_MSG_ERROR([--enable-fuzzers needs clang 22 and its runtime library])])
 	CFLAGS=$remus_save_CFLAGS
 ])
 AM_CONDITIONAL([FUZZERS], [test "x$enable_fuzzers" = xyes])
 
 AC_SUBST([WARN_CFLAGS])
 AC_SUBST([HARDEN_CFLAGS])
-AC_SUBST([HARDEN_LDFLAGS])
-AC_SUBST([PIE_CFLAGS])
-AC_SUBST([PIE_LDFLAGS])
+AC_SUBST([HARDEN_SO_LDFLAGS])
 AC_SUBST([SAN_CFLAGS])
 AC_SUBST([FUZZ_CFLAGS])
 
@@ -236,9 +206,9 @@ AC_OUTPUT
 AC_MSG_NOTICE([
 
   $PACKAGE_STRING for $host_os on $host_cpu
-    compiler          $CC$remus_std $CFLAGS
-    warnings         $WARN_CFLAGS
-    hardening        $HARDEN_CFLAGS$PIE_CFLAGS$HARDEN_LDFLAGS$PIE_LDFLAGS
+    compiler          $CC $CFLAGS
+    warnings          $WARN_CFLAGS
+    hardening         ${HARDEN_CFLAGS:-no}
     sanitizers        $enable_sanitizers
     fuzzers           $enable_fuzzers
 

@@ -1,36 +1,17 @@
 dnl SPDX-License-Identifier: GPL-2.0-or-later
 
-dnl REMUS_TRY_CFLAG(FLAG, VARIABLE)
-dnl Append FLAG to VARIABLE if the compiler takes it without a word.  -Werror
-dnl because clang only warns of flags that it does not know.
-AC_DEFUN([REMUS_TRY_CFLAG], [
-	AS_VAR_PUSHDEF([cache], [remus_cv_cflag_$1])
-	AC_CACHE_CHECK([whether $CC accepts $1], [cache], [
-		remus_save_CFLAGS=$CFLAGS
-		CFLAGS="$CFLAGS -Werror $1"
-		AC_COMPILE_IFELSE([AC_LANG_PROGRAM([], [])],
-			[AS_VAR_SET([cache], [yes])],
-			[AS_VAR_SET([cache], [no])])
-		CFLAGS=$remus_save_CFLAGS
-	])
-	AS_VAR_IF([cache], [yes], [$2="$$2 $1"])
-	AS_VAR_POPDEF([cache])
-])
-
-dnl REMUS_TRY_LDFLAG(FLAG, VARIABLE)
-dnl The same for the linker.
-AC_DEFUN([REMUS_TRY_LDFLAG], [
-	AS_VAR_PUSHDEF([cache], [remus_cv_ldflag_$1])
-	AC_CACHE_CHECK([whether $CC links with $1], [cache], [
-		remus_save_LDFLAGS=$LDFLAGS
-		LDFLAGS="$LDFLAGS -Werror $1"
-		AC_LINK_IFELSE([AC_LANG_PROGRAM([], [])],
-			[AS_VAR_SET([cache], [yes])],
-			[AS_VAR_SET([cache], [no])])
-		LDFLAGS=$remus_save_LDFLAGS
-	])
-	AS_VAR_IF([cache], [yes], [$2="$$2 $1"])
-	AS_VAR_POPDEF([cache])
+dnl REMUS_NEEDS_COMPILER
+dnl GCC 16 or later.  Only clang has libFuzzer, so it may build the fuzz targets.
+AC_DEFUN([REMUS_NEEDS_COMPILER], [
+	AS_IF([test "x$enable_fuzzers" = xyes],
+		[remus_version=__clang_major__ remus_least=22 remus_compiler=clang remus_example=clang-22],
+		[remus_version=__GNUC__ remus_least=16 remus_compiler=GCC remus_example=gcc-16])
+	AC_MSG_CHECKING([whether $CC is $remus_compiler $remus_least or later])
+	AC_COMPILE_IFELSE([AC_LANG_SOURCE([[char enough[$remus_version >= $remus_least ? 1 : -1];]])],
+		[AC_MSG_RESULT([yes])],
+		[AC_MSG_RESULT([no])
+		AC_MSG_ERROR([this build needs $remus_compiler $remus_least or later, but $CC is "$($CC --version | sed 1q)".
+Put a newer one first in PATH, or name it: ./configure CC=$remus_example])])
 ])
 
 dnl REMUS_WHY(MODULES)

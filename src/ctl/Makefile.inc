@@ -243,7 +243,7 @@ EXTRA_DIST += $(EXERCISER_FILES)
 CLEANFILES += src/exerciser.bin
 src/exerciser.bin: $(EXERCISER_FILES)
 	$(AM_V_CCLD)$(MKDIR_P) src && $(CC) -m32 -march=i686 -mgeneral-regs-only -Os \
-		-std=c$(C_STANDARD) $(WARN_CFLAGS) -ffreestanding -fno-pic -fno-stack-protector -fno-strict-aliasing \
+		-std=c23 $(WARN_CFLAGS) -ffreestanding -fno-pic -fno-stack-protector -fno-strict-aliasing \
 		-fcf-protection=none -nostdlib -static -o $@ \
 		-Wl,--build-id=none,-T,$(srcdir)/src/ctl/exerciser/exerciser.ld \
 		$$(for f in $(EXERCISER_CODE); do echo $(srcdir)/$$f; done)

@@ -190,7 +190,7 @@ src_libremus_xen_a_SOURCES = src/guest/xen/xen_libxl.c src/guest/xen/xen_libxl_p
 	src/guest/xen/xen_libxl_check.c src/guest/xen/xen_libxl_emulator.c \
 	src/guest/xen/xen_libxl_list.c src/guest/xen/xen_libxl_restore.c \
 	src/guest/xen/xen_libxl_save.c src/guest/xen/xen_vif.c src/guest/xen/xen_vif.h
-src_libremus_xen_a_CFLAGS = $(AM_CFLAGS) $(XENLIGHT_CFLAGS) -std=gnu$(C_STANDARD)
+src_libremus_xen_a_CFLAGS = $(AM_CFLAGS) $(XENLIGHT_CFLAGS) -std=gnu23
 
 tpmdir = $(pkglibdir)
 tpm_PROGRAMS = src/remus-tpm
@@ -277,5 +277,5 @@ src_libremus_track_so_SOURCES = \
 	src/guest/preload/unmap_preload.c \
 	src/guest/preload/unmap_preload.h
 src_libremus_track_so_CFLAGS = $(REMUS_CFLAGS) -fPIC
-src_libremus_track_so_LDFLAGS = $(HARDEN_LDFLAGS) -shared -Wl,-soname,libremus-track.so
+src_libremus_track_so_LDFLAGS = $(HARDEN_SO_LDFLAGS) -shared -Wl,-soname,libremus-track.so
 src_libremus_track_so_LDADD = -ldl -lpthread

@@ -175,6 +175,6 @@ src_remus_store_so_SOURCES = \
 nodist_src_remus_store_so_SOURCES = src/lib/version.c
 src_remus_store_so_CFLAGS = $(REMUS_CFLAGS) $(NBDKIT_CFLAGS) -fPIC \
 	-fvisibility=hidden
-src_remus_store_so_LDFLAGS = $(HARDEN_LDFLAGS) -shared -Wl,-z,nodelete
+src_remus_store_so_LDFLAGS = $(HARDEN_SO_LDFLAGS) -shared -Wl,-z,nodelete
 src_remus_store_so_LDADD = $(XXHASH_LIBS) $(ZSTD_LIBS) -lpthread
 endif

@@ -156,7 +156,7 @@ bench_make() (
 			tests/bench/bench_audit tests/bench/bench_floor \
 			tests/bench/bench_tracker tests/bench/remusd_native \
 			"$1/bin/" &&
-		"${CC:-gcc}" -std=c2x -D_GNU_SOURCE -O2 -o "$1/bin/ackclient" \
+		"${CC:-gcc}" -std=c23 -D_GNU_SOURCE -O2 -o "$1/bin/ackclient" \
 			../src/tests/lib/ackclient.c &&
 		{ ! grep -q failover_sim ../src/tests/sim/Makefile.inc ||
 			{ make tests/sim/failover_sim &&

@@ -14,7 +14,7 @@
 client_lab() {
 	WATCH_DIR=$LAB_DIR/watch
 	mkdir "$WATCH_DIR"
-	"${CC:-gcc}" -std=c2x -D_GNU_SOURCE -O2 -o "$LAB_DIR/ackclient" \
+	"${CC:-gcc}" -std=c23 -D_GNU_SOURCE -O2 -o "$LAB_DIR/ackclient" \
 		"$lib/ackclient.c"
 	# A client's repeat timer doubles each time: without a bound, the end of
 	# a blackout would be seen up to as late again as it lasted.

@@ -54,7 +54,7 @@ table_compare() {
 	[ -d "${COMPARE_WITH:-}" ] || die "compare needs COMPARE_WITH=DESTDIR of another installation"
 	packages_need bmc
 	make_tmp BENCH_BIN
-	"${CC:-gcc}" -std=c2x -D_GNU_SOURCE -O2 -o "$BENCH_BIN/ackclient" "$TESTS_DIR/lib/ackclient.c"
+	"${CC:-gcc}" -std=c23 -D_GNU_SOURCE -O2 -o "$BENCH_BIN/ackclient" "$TESTS_DIR/lib/ackclient.c"
 	table compare "Against another build: the client's longest silence, milliseconds" \
 		"event|event|-" "decides|build|-" "rounds|rounds|0" "least|least|0" \
 		"median|median|0" "most|most|0" "ratio|ratio|2" "bad|wrong|0"

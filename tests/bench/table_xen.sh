@@ -57,7 +57,7 @@ xen_load_end() {
 # ---- what is counted ----
 
 xen_watch_build() {
-	"${CC:-gcc}" -std=gnu2x -O2 -o "$LAB_DIR/pausewatch" \
+	"${CC:-gcc}" -std=gnu23 -O2 -o "$LAB_DIR/pausewatch" \
 		"$TESTS_DIR/xen/pausewatch.c" -lxenctrl
 }
 

@@ -14,7 +14,7 @@ guest_make() { # DIR: gets the disks 1.img and 2.img
 	local from=$TESTS_DIR/domains/guest key=/usr/share/ovmf/PkKek-1-snakeoil
 	local cc=$TESTS_DIR/lib/flat-cc
 	"$cc" -Wl,-Ttext=0x7c00,-e0 -o "$1/boot.bin" "$from/boot.S"
-	"$cc" -std=gnu2x -Os -Wall -Wextra -Werror -ffreestanding -fpie -fno-stack-protector \
+	"$cc" -std=gnu23 -Os -Wall -Wextra -Werror -ffreestanding -fpie -fno-stack-protector \
 		-fno-strict-aliasing -fno-jump-tables -fcf-protection=none -mno-red-zone \
 		-mgeneral-regs-only --param=min-pagesize=0 -T "$from/guest.ld" -o "$1/guest.bin" \
 		"$from/start.S" "$from"/*.c

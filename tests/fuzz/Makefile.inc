@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# tests/fuzz/Makefile.inc - libFuzzer targets (./configure CC=clang
+# tests/fuzz/Makefile.inc - libFuzzer targets (./configure CC=clang-22
 # --enable-fuzzers), which tests/parts/60-fuzz.sh runs.  In any other build they
 # replay their corpus.
 

@@ -4,6 +4,7 @@
 # build.sh - build the product without touching the checkout.
 #
 #   build_copy DIR          the sources, with ./configure, in DIR
+#   build_needs_compiler    dies unless gcc is GCC 16 or later, which Debian does not supply
 #   build_cached DIR        from now on what was compiled before, here or below another
 #                           such DIR, comes from the cache, where ccache is installed
 #   product_build           sets PRODUCT_ROOT, a DESTDIR with the product as a
@@ -77,6 +78,14 @@ tools_digest() {
 		env | grep -E '^(CC|CPP|(C|CPP|LD)FLAGS|LIBS|CPATH|C_INCLUDE_PATH|PKG_CONFIG[A-Z_]*)=' | sort
 		gcc --version
 	} 2>&1 | sha256sum || :
+}
+
+# configure would say so too, but in the log of each build.
+build_needs_compiler() {
+	local version
+	version=$(gcc -dumpversion)
+	[ "${version%%.*}" -ge 16 ] ||
+		die "remus-ha needs GCC 16 or later, but $(command -v gcc) is $version: put a newer gcc first in root's PATH"
 }
 
 build_cached() {

@@ -20,7 +20,6 @@
 #   t_gcc_tests         the same, with the tests' programs
 #   t_sanitized_build   the same of $SANITIZED_BUILD, with the tests' programs
 #   t_product           the labs of this part get that build with --all, or else $GCC_BUILD
-#   t_clang_build       the same of $CLANG_BUILD, with the fuzz targets
 #   t_cases CMD...      run CMD, which prints "ok CASE ...", "not ok CASE: why" or
 #                       "skipped CASE: why" for each of its cases
 #   t_lab LAB ARG...    t_cases of tests/LAB/run; those in long_cases only with --long
@@ -217,12 +216,6 @@ t_product() {
 	fi
 	export REMUS_PRODUCT=$PART_DIR/product
 	t_run "make install" flock "$dir.lock" make -s -C "$dir" install DESTDIR="$REMUS_PRODUCT"
-}
-# -O1 more than doubles the build's time, which only longer fuzzing repays.
-t_clang_build() {
-	local level=1
-	[[ -n ${CHECK_LONG:-} || $FUZZ_SECONDS -gt 10 ]] || level=0
-	t_build_once "$CLANG_BUILD" CC=clang CFLAGS="-O$level -g1" --enable-werror --enable-fuzzers
 }
 
 # A runner that ends without having told of a case, or after a death of its

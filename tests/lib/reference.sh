@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # reference.sh - parts of tests/check run their labs on Debian 13, the system that users have: with
-# its QEMU, libvirt, Pacemaker and pcs, and with a product that its gcc has built.  On another system
+# its QEMU, libvirt, Pacemaker and pcs, and with a product that is built for its libraries.  On another system
 # that happens in a root of trixie.sh.  Sourced by parts.sh.
 #
 #   t_reference CMD...   CMD is t_run, t_cases or t_lab.  It runs on Debian 13, and with --long on

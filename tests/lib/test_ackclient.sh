@@ -11,7 +11,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 tmp=
 make_tmp tmp
 for p in ackclient fakeredis; do
-	"${CC:-gcc}" -std=c2x -D_GNU_SOURCE -O2 -Wall -Wextra -Werror \
+	"${CC:-gcc}" -std=c23 -D_GNU_SOURCE -O2 -Wall -Wextra -Werror \
 		-o "$tmp/$p" "$here/$p.c"
 done
 

@@ -26,6 +26,14 @@ touch "$TOP_DIR"/{src/remusd,tests/sim/ticket_sim} "$TOP_DIR/configure.ac" "$tmp
 diff <(echo "$clean") <(build_tar | tar -t) || die "the copy differs from a clean checkout's"
 [ -z "$(find "$TOP_DIR" -newer "$tmp/now")" ] || die "copying has changed the checkout"
 
+log "an older compiler is refused by its name"
+install /dev/stdin "$tmp/old-gcc" <<<$'#!/bin/sh\nexec gcc -w -U__GNUC__ -D__GNUC__=15 "$@"'
+mkdir "$tmp/other"
+build_tar | tar -C "$tmp/other" -xf -
+cp -r "$TOP_DIR"/{configure,build-aux} "$tmp/other"
+! said=$(cd "$tmp/other" && ./configure -q CC="$tmp/old-gcc" 2>&1) || die "configure takes GCC 15"
+[[ $said == *"needs GCC 16 or later, but $tmp/old-gcc is"* ]] || die "configure says: $said"
+
 le32() { printf '%b' "$(printf '\\x%02x' $(($1 & 255)) $(($1 >> 8)) 0 0)"; }
 # A package as Debian's: one setup sector, and a payload 16 bytes into the kernel's code.
 package() { # MODULES-DIRECTORY COMPRESSOR...

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# trixie.sh - Debian 13 beside the machine's own Debian 12: its compiler, its
-# libraries and its QEMU.
+# trixie.sh - Debian 13 beside the machine's own Debian 12: its libraries and its
+# QEMU.  It borrows the machine's compiler.
 #
 #   trixie_root           sets TRIXIE_ROOT, a root of Debian 13 with all that the
 #                         build and the unit tests need
@@ -102,13 +102,31 @@ trixie_labs_root() {
 	export TRIXIE_ROOT
 }
 
+# Prints the prefix of the machine's GCC, and makes that the gcc of $TRIXIE_ROOT, where trixie_exec
+# mounts it on /opt/compiler.  GCC finds its parts relative to its driver, and every installation has
+# the driver bin/TARGET-gcc.  An unchanged script keeps its time, by which ccache knows a compiler.
+trixie_compiler() {
+	local script=$TRIXIE_ROOT/usr/local/bin/gcc prefix text
+	prefix=$(realpath "$(gcc -print-file-name=)/../../../..") || return
+	printf -v text '#!/bin/sh\n# %s\nexec /opt/compiler/bin/%s-gcc --sysroot=/ "$@"' \
+		"$(gcc -dumpfullversion)" "$(gcc -dumpmachine)"
+	if [ "$(cat "$script" 2>/dev/null)" != "$text" ]; then
+		mkdir -p "$TRIXIE_ROOT/opt/compiler" && ln -sfn gcc "${script%/*}/cc" &&
+			install /dev/stdin "$script.$BASHPID" <<<"$text" && mv "$script.$BASHPID" "$script" || return
+	fi
+	echo "$prefix"
+}
+
 # What a program leaves in /run and /tmp is gone with it.  Not by chroot: what goes
 # into a namespace of mounts (nsenter) finds itself in that one's root.
 trixie_exec() {
+	local compiler
+	compiler=$(trixie_compiler) || return
 	# shellcheck disable=SC2016 # expands in there
-	unshare -m --propagation private sh -ec 'root=$0 share=$1 dir=$2
-		shift 2
+	unshare -m --propagation private sh -ec 'root=$0 share=$1 compiler=$2 dir=$3
+		shift 3
 		mount --bind "$root" "$root"
+		mount --bind -o ro "$compiler" "$root/opt/compiler"
 		for d in proc sys dev; do mount --rbind "/$d" "$root/$d"; done
 		mount -t tmpfs none "$root/run"
 		mkdir -p "$root/run/lock"
@@ -121,8 +139,8 @@ trixie_exec() {
 		pivot_root . mnt
 		umount -l mnt
 		cd "$dir"
-		exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root \
-			LANG=C.UTF-8 "$@"' "$TRIXIE_ROOT" "$TRIXIE_SHARE" "$@"
+		exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root \
+			LANG=C.UTF-8 "$@"' "$TRIXIE_ROOT" "$TRIXIE_SHARE" "$compiler" "$@"
 }
 
 # With its own loader and libraries, for this machine has older ones.

@@ -26,7 +26,7 @@ writer_build() {
 		-fno-asynchronous-unwind-tables -mgeneral-regs-only \
 		-Wl,-Ttext=0x100000 -o "$1/writer_guest" \
 		"$TESTS_DIR"/lib/writer_{boot.S,guest.c}
-	"${CC:-gcc}" -std=c2x -D_GNU_SOURCE -O2 -o "$1/writer_ctl" "$TESTS_DIR/lib/writer_ctl.c"
+	"${CC:-gcc}" -std=c23 -D_GNU_SOURCE -O2 -o "$1/writer_ctl" "$TESTS_DIR/lib/writer_ctl.c"
 }
 
 writer() { "$WRITER_DIR/writer_ctl" "$@"; }

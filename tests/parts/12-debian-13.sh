@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Debian 13's gcc builds it with -Werror, in a root of its own; most labs run there
+# it builds with -Werror for Debian 13's libraries, in a root of its own; most labs run there
 # when: all
 
 if is_reference; then

@@ -13,7 +13,7 @@ t_gcc_build
 t_run "builds with -fsanitize=thread" "$SRC/tests/threads/build" "$GCC_BUILD" "$top_builddir" \
 	"${units[@]/#/tests/unit/}"
 
-# ThreadSanitizer of gcc 12 needs fixed address ranges, which mmap()'s randomisation can occupy.
+# ThreadSanitizer needs fixed address ranges, which mmap()'s randomisation can occupy.
 t_beside "two nodes" setarch -R "$SRC/tests/threads/races.sh"
 t_beside "a missing lock is found" env REMUS_TEST_RACE=1 setarch -R "$SRC/tests/threads/races.sh"
 for unit in "${units[@]}"; do

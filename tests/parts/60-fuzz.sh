@@ -4,7 +4,19 @@
 # when: all
 # runs: idle
 
-t_clang_build
+packages_need fuzz
+build=$PART_DIR/build
+# -O1 more than doubles the build's time, which only longer fuzzing repays.
+level=1
+[[ -n ${CHECK_LONG:-} || $FUZZ_SECONDS -gt 10 ]] || level=0
+
+build_targets() (
+	mkdir "$build" && cd "$build" &&
+		"$SRC/configure" --quiet --disable-dependency-tracking --enable-fuzzers CC=clang-22 \
+			CFLAGS="-O$level -g1" &&
+		t_make_words "$build" FUZZERS_ALL | xargs make -s -j"$(nproc)"
+)
+t_run "the targets build" build_targets
 
 export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
 
@@ -27,7 +39,7 @@ fuzz_one() { # PROGRAM NAME SECONDS
 	return "$rc"
 }
 
-for bin in "$CLANG_BUILD"/tests/fuzz/fuzz_*; do
+for bin in "$build"/tests/fuzz/fuzz_*; do
 	[[ -f $bin && -x $bin ]] || continue
 	name=${bin##*/fuzz_}
 	seconds=$FUZZ_SECONDS

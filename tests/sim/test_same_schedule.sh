@@ -1,13 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # A seed means one schedule, whatever the CPU, the number of CPUs, the contents and addresses of
-# fresh memory, and the schedules that ran before.  With the directory of another build as its
-# argument: whatever the compiler.
+# fresh memory, and the schedules that ran before.
 set -eu
 # shellcheck source=tests/sim/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-other_build=${1:-}
 first_cpu=$(sed -n 's/^Cpus_allowed_list:\s*\([0-9]*\).*/\1/p' /proc/self/status)
 
 same() { # WHAT COMMAND...: prints $expected
@@ -21,10 +19,6 @@ same() { # WHAT COMMAND...: prints $expected
 
 same_anywhere() { # OPTION...
 	expected=$("$SIM_PATH" "$@")
-	if [ -n "$other_build" ]; then
-		same "in $other_build" "$other_build/tests/sim/$SIM" "$@"
-		return
-	fi
 	same "on one CPU, with other bytes in fresh memory" \
 		env MALLOC_PERTURB_=165 taskset -c "$first_cpu" "$SIM_PATH" "$@"
 }
@@ -40,19 +34,15 @@ digest_of() { # SEED SCHEDULES
 
 sim ticket_sim
 same_anywhere --schedules 200
-[ -n "$other_build" ] || same "in three processes" "$SIM_PATH" --schedules 200 --jobs 3
+same "in three processes" "$SIM_PATH" --schedules 200 --jobs 3
 sim nodes_sim
 same_anywhere --schedules 2000
-[ -n "$other_build" ] || same "in three processes" "$SIM_PATH" --schedules 2000 --jobs 3
+same "in three processes" "$SIM_PATH" --schedules 2000 --jobs 3
 sim store_sim
 same_anywhere --schedules 20
-[ -n "$other_build" ] || same "in three processes" "$SIM_PATH" --schedules 20 --jobs 3
+same "in three processes" "$SIM_PATH" --schedules 20 --jobs 3
 
 sim failover_sim
-if [ -n "$other_build" ]; then
-	same_anywhere --schedules 30
-	exit
-fi
 # With the host's clock, a schedule would differ only when the host stalls for seconds.
 imports=$(nm -u "$SIM_PATH")
 ! grep -wE 'time|clock_gettime' <<<"$imports" || sim_fail "$SIM can read the host's clock"

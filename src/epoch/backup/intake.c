@@ -128,7 +128,7 @@ static bool is_whole_page(const struct page_record *rec)
 
 static int take_staged(struct intake *in, const struct page_record *rec)
 {
-	_Alignas(64) uint8_t copy[REMUS_PAGE_SIZE];
+	__attribute__((uninitialized)) _Alignas(64) uint8_t copy[REMUS_PAGE_SIZE];
 	uint8_t *page = is_whole_page(rec) ? stage_blank(in->stage, rec->gfn) : copy;
 	int rc;
 

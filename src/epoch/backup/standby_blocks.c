@@ -54,7 +54,7 @@ static int take_in(struct standby *s, const uint8_t *filled, size_t pages)
 
 void standby_blocks_filled(struct standby *s)
 {
-	uint8_t frame[STORE_FRAME_MAX];
+	__attribute__((uninitialized)) uint8_t frame[STORE_FRAME_MAX];
 	uint64_t epoch;
 	const size_t bytes = disk_link_next(s->disks, frame, &epoch);
 

@@ -146,7 +146,7 @@ bool offload_cut(const struct virtio_net_hdr *h, const uint8_t *packet, size_t b
 		 enum offload_frames which, void (*fn)(void *ctx, const void *frame, size_t len),
 		 void *ctx)
 {
-	uint8_t frame[JUMBO_BYTES];
+	__attribute__((uninitialized)) uint8_t frame[JUMBO_BYTES];
 	struct offload_frame f;
 	struct offload o;
 	size_t n;

@@ -276,7 +276,7 @@ static ssize_t write_frames(struct tap *t, const struct iovec *parts, int n)
  * may have begun on a newer host. */
 static ssize_t write_whole(struct tap *t, const struct iovec *parts, int n)
 {
-	struct iovec moved[UIO_MAXIOV];
+	__attribute__((uninitialized)) struct iovec moved[UIO_MAXIOV];
 	union {
 		struct virtio_net_hdr h;
 		uint8_t all[HEADER_BYTES_MAX];

@@ -55,7 +55,7 @@ equality_of() { # COMPRESSION
 equality_case() {
 	# shellcheck disable=SC2034 # for lib.sh; same-memory knows PV guests
 	local XEN_TYPE=pv XEN_VCPUS=1 XEN_GUEST_DISK=
-	"${CC:-gcc}" -std=gnu2x -O2 -o "$LAB_DIR/domain-memory" \
+	"${CC:-gcc}" -std=gnu23 -O2 -o "$LAB_DIR/domain-memory" \
 		"$XEN_DIR/domain-memory.c" -lxenctrl -lxenguest -lxenforeignmemory
 	XEN_LOAD=1000,8 equality_of "$1"
 }

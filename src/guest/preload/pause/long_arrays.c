@@ -99,7 +99,8 @@ static bool measure(void)
 static int write_array(void *file, const void *data, size_t stride, const union word *field,
 		       void *json, void *error)
 {
-	uint8_t out[4096], *to = out;
+	__attribute__((uninitialized)) uint8_t out[4096];
+	uint8_t *to = out;
 	write_fn *write_buffer;
 	struct array a;
 
