@@ -19,6 +19,7 @@ STORE_SH = \
 	tests/store/test_image_deleted.sh \
 	tests/store/test_snapshot_moment.sh \
 	tests/store/test_writes_stream.sh \
+	tests/store/test_durable.sh \
 	tests/store/test_hung_store.sh \
 	tests/store/test_disk_unwatched.sh \
 	tests/store/test_limits.sh \
