@@ -90,7 +90,8 @@ static const uint8_t *apply(struct intake_threads *t, const struct page_record *
 
 static void store_staged(void *ctx, size_t first, size_t n)
 {
-	__attribute__((uninitialized)) _Alignas(64) uint8_t copies[STAGE_WRITE_MAX][REMUS_PAGE_SIZE];
+	__attribute__((uninitialized)) _Alignas(64)
+		uint8_t copies[STAGE_WRITE_MAX][REMUS_PAGE_SIZE];
 	struct stage_page pages[STAGE_WRITE_MAX];
 	struct intake_threads *t = ctx;
 	unsigned int changed = 0;
