@@ -62,7 +62,7 @@ one_vm() {
 	# shellcheck disable=SC2034 # for watch.sh
 	VMS=(vm1)
 	cluster_start alpha beta
-	vm_make vm1
+	VM_INTERVAL=100ms vm_make vm1
 	settled
 }
 

@@ -26,6 +26,10 @@
 #   load_begin RATE, load_end    bench_load against the guest; load_mark: what
 #                                was before does not count
 
+# Of the tables that name no other, so that the number of checkpoints does not depend on the load.
+# shellcheck disable=SC2034 # for vm.sh
+VM_INTERVAL=25ms
+
 if [ -t 2 ]; then
 	step() { printf '\r\e[K%s: %s' "${TABLE:-bench}" "$*" >&2; }
 	step_end() { printf '\r\e[K' >&2; }

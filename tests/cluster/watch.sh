@@ -33,9 +33,8 @@ declare -A VM_ADDR=([vm1]=10.77.2.10 [vm2]=10.77.2.11)
 declare -A VM_PORT=([vm1]=7070 [vm2]=7071)
 declare -A WATCH_TAG=() WATCH_EARS=()
 VMS=(vm1)
-# Commands a second.  A protected guest answers one in an interval; one that runs alone would
-# take a third of a processor for 100.
-WATCH_RATE=${WATCH_RATE:-40}
+# Commands a second.  Each reply costs a checkpoint, and other labs need the CPUs too.
+WATCH_RATE=${WATCH_RATE:-10}
 
 vm_files() {
 	local vm=$1 h VM_WORDS="remus.button=${VM_BUTTON:-0} ${VM_WORDS:-}"
@@ -54,8 +53,7 @@ vm_files() {
 vm_make() {
 	local vm=$1
 	shift
-	# No case depends on the interval, and others need the processor.
-	vm_files "$vm" "interval = ${VM_INTERVAL:-100ms}" ${VM_LINES:+"$VM_LINES"}
+	vm_files "$vm" ${VM_LINES:+"$VM_LINES"}
 	on "$(any)" pcs resource create "$vm" ocf:remus:vm \
 		"config=/etc/remus/$vm.conf" "$@" promotable notify=true
 }

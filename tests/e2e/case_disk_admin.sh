@@ -173,7 +173,7 @@ primary_drives_swapped() {
 DEEDS=(backup_gets_new_drive backup_drives_swapped backup_scribbled_on restored
 	primary_gets_new_drive backup_is_blanked backup_overwritten repaired primary_drives_swapped)
 
-PAIR_PREPARE=volumes pair_up "interval = 100ms" "link_timeout = 5s" "verify_rate = unlimited"
+PAIR_PREPARE=volumes pair_up "link_timeout = 5s" "verify_rate = unlimited"
 work
 for ((round = 1; round <= ${ROUNDS:-4}; round++)); do
 	deed=${DEEDS[round - 1]:-}

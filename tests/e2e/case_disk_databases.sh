@@ -114,7 +114,7 @@ is_up() { debian true; }
 
 packages_need debian
 debian_image
-PAIR_PREPARE=databases_disks pair_begin "interval = 100ms" \
+PAIR_PREPARE=databases_disks pair_begin \
 	"disk = /var/lib/remus/debian.qcow2 format=qcow2" "disk = /var/lib/remus/data.img"
 must alpha start "$VM"
 wait_until 400 is_up || die "Debian does not answer"

@@ -14,7 +14,7 @@ is_free() { [ "$(vm_get alpha .disks_limit)" = none ]; }
 
 shell_over
 image_over
-pair_up "interval = auto"
+pair_up
 in_guest 'dd if=/dev/urandom of=/tmp/noise bs=256k count=8'
 link_throttle alpha 100
 client_begin

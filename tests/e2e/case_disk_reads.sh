@@ -13,7 +13,7 @@ is_slowed() { [[ $(vm_get alpha .disks_limit) == @(link|backup|cpu) ]]; }
 megabytes() { firmware_count "$1" | cut -d ' ' -f 1; }
 has_read() { [ "$(megabytes "$1")" -ge "$2" ]; }
 
-PAIR_PREPARE="streamer_define 256" pair_begin "interval = auto" "compression = off" # so that the blocks are sent
+PAIR_PREPARE="streamer_define 256" pair_begin "compression = off" # so that the blocks are sent
 must alpha start "$VM"
 streamer_job none
 protect_from alpha

@@ -41,7 +41,7 @@ thawed_on() { # HOST WHEN
 guest_agent_files "$OVER"
 image_over
 VM_MEMORY=160M VM_DISK_FILL=2 VM_WORDS=remus.button=deaf pair_up "guest_agent = on" \
-	"interval = 100ms" "link_timeout = 10s" "shutdown_timeout = 200s"
+	"link_timeout = 10s" "shutdown_timeout = 200s"
 soon alpha '.guest_addresses | join(" ")' "$VM_IP" 60
 ctl alpha status "$VM" | grep -x "  addresses  $VM_IP" || die "no address in the text"
 [[ $(host_exec alpha stat -c %U:%A "/run/remus/$VM.qga") == root:s????-??-? ]] ||

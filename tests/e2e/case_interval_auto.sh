@@ -7,7 +7,7 @@
 # shellcheck source=/dev/null
 . "$TESTS_DIR/e2e/clock.sh"
 
-VM_INTERVAL=default pair_up
+pair_up
 [ "$(vm_get alpha .interval_auto)" = true ] || die "the default is a fixed interval"
 clock_begin
 must alpha move "$VM" --wait

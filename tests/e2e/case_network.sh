@@ -5,7 +5,7 @@
 # and the backup's bridge is removed and created again.  The client keeps its connection through
 # all of it, and through the failover that follows.
 
-pair_up "interval = 200ms" "link_timeout = 5s"
+pair_up "link_timeout = 5s"
 client_begin
 
 host_exec alpha ip link del "$VM_TAP"

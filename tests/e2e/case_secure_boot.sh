@@ -117,7 +117,7 @@ boots_securely() { # HOST
 }
 
 VM_MEMORY=384M vm_lab "firmware = uefi-secure" "source = alpha" \
-	"link_timeout = 15s" "interval = 100ms" "shutdown_timeout = 0" \
+	"link_timeout = 15s" "shutdown_timeout = 0" \
 	"disk = /var/lib/remus/"{unsigned,signed,luks}.img \
 	"disk = /var/lib/remus/vars.fd bus=flash" "disk = /var/lib/remus/vm1.tpm bus=tpm"
 prepare

@@ -51,7 +51,7 @@ for _ in range(int(sys.argv[3])):
 
 shell_over
 image_over
-pair_up "interval = auto"
+pair_up
 in_guest 'setsid sink >/dev/null &'
 guest_soon 'netstat -lnu | grep -c :7001' 1
 link_throttle alpha 100

@@ -142,10 +142,9 @@ host_back() {
 
 # ---- the client ----
 
-# The rate is five times what a protected guest answers.  Without one, a guest that runs alone
-# takes a whole processor while the case waits.
+# Each reply costs a checkpoint, so a client without a rate would take a whole CPU from other labs.
 client_begin() {
-	host_spawn client ack "$E2E_TMP/ackclient" --host "$VM_IP" --tag e2e --rate 200 "$@"
+	host_spawn client ack "$E2E_TMP/ackclient" --host "$VM_IP" --tag e2e --rate 40 "$@"
 	wait_until 10 client_counter || die "the client does not begin"
 }
 

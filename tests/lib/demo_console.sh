@@ -57,7 +57,7 @@ demo_start() {
 	trio_cluster
 
 	step "Creating the protected VM $VM, and on $CONSOLE_HOST the libvirt domain web"
-	VM_INTERVAL=default vm_files "$VM" "witness = nodes"
+	vm_files "$VM" "witness = nodes"
 	vm_on_all "$VM"
 	as_root alpha pcs resource create "$VM" ocf:remus:vm "config=/etc/remus/$VM.conf" promotable
 	cockpit_start "$CONSOLE_HOST"

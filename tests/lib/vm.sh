@@ -15,6 +15,7 @@ CLIENT_IP=10.77.2.100
 # VM_DISK_SHARED=yes: both have the same one.
 # VM_DISK_FILL=MIB: so much on it is noise, which cannot be packed.
 # VM_WORDS: more of the guest's command line.
+# VM_INTERVAL: another than the default.  To spare the CPUs, pace the client instead.
 vm_lab() {
 	lab_start
 	# shellcheck disable=SC2034 # for hosts.sh: of all that the script starts
@@ -89,9 +90,8 @@ vm_define() {
 			ln -f "$(vm_image alpha)" "$(vm_image beta)"
 	fi
 	[ $# -eq 0 ] || printf '%s\n' "$@" >>"$dir/$VM.conf"
-	# With the default, a client that never rests takes a whole processor from the other labs.
-	[[ ${VM_INTERVAL:-} = default ]] || grep -q '^interval' "$dir/$VM.conf" ||
-		echo "interval = 25ms" >>"$dir/$VM.conf"
+	[[ ${VM_INTERVAL:-default} = default ]] || grep -q '^interval' "$dir/$VM.conf" ||
+		echo "interval = $VM_INTERVAL" >>"$dir/$VM.conf"
 	cp -p "$dir/$VM.key" "$dir/$VM.conf" "$(host_dir beta etc)/"
 }
 

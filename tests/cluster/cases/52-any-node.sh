@@ -30,7 +30,7 @@ has_canary() {
 any_node_begin() { # HOW-IT-STARTS [LINE...]
 	VMS=(vm1)
 	"$1" alpha beta gamma
-	vm_files vm1 "interval = 100ms" "${@:2}"
+	vm_files vm1 "${@:2}"
 	vm_on_all vm1
 	"${CREATE:-create_vm1}"
 	wait_for 120 "vm1 protected" protected_without none

@@ -58,7 +58,7 @@ define_fake() { # VM PORT
 make_guests() { # FAKES
 	local i vm xml
 	VMS=()
-	vm_files vm1 "interval = 100ms" "shutdown_timeout = 2s"
+	vm_files vm1 "shutdown_timeout = 2s"
 	[ ${#NODES[@]} -eq 2 ] || add_third_node
 	for ((i = 1; i <= $1; i++)); do
 		VMS+=("vm0$i")

@@ -14,7 +14,7 @@ released() { # [COMMIT]
 		install -D "$CLUSTER_DIR/fence_lab" "$root/usr/sbin/fence_lab"
 	fi
 	HOST_ROOT=$root cluster_start alpha beta
-	vm_files vm1 "interval = 100ms"
+	vm_files vm1 "interval = 100ms" # releases before 0.5.0 lack auto
 	# Version 0.1.0 lacks this key.
 	[ $# -gt 0 ] || sed -i '/^source/d' {"$(host_dir alpha etc)","$(host_dir beta etc)"}/vm1.conf
 	create_vm1

@@ -13,7 +13,7 @@ stage_four() {
 		lab_wipe
 		cluster_start "${NODES[@]}"
 		on alpha pcs property set load-threshold=2000%
-		vm_files vm1 "interval = 200ms" "link_timeout = 5s"
+		vm_files vm1 "link_timeout = 5s"
 		vm_on_all vm1
 		create_vm1
 	fi

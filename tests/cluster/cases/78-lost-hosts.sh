@@ -19,7 +19,7 @@ fake_adopted_on() { # NODE...
 	local VM_DISK=64M
 	VMS=(vm1) NODES=("$@") TOKEN_MS=5000 TOKEN_ROUNDS=2 SPARE=
 	trio_cluster "$@"
-	trio_adopt vm1 '/^kernel\|^initrd\|^append\|^console\|^interval/d
+	trio_adopt vm1 '/^kernel\|^initrd\|^append\|^console/d
 		s/^memory.*/memory = 8M\ndriver = fake\ngate = relay/
 		/^name/a interval = 300ms\nheartbeat = 200ms\nlink_timeout = 2s\noutput_timeout = 10s'
 	fake_is_settled

@@ -29,7 +29,7 @@ on_own_drives() { # LINE...
 	local VM_DISK=64M n
 	VMS=(vm1) NODES=(alpha beta gamma) TOKEN_MS=3000 WATCH_RATE=5 SPARE=
 	trio_cluster
-	vm_files vm1 "interval = 100ms" "$@"
+	vm_files vm1 "$@"
 	sed -i "s|^disk .*|disk = $DRIVE/vm1.img|" "$(host_dir alpha etc)/vm1.conf"
 	vm_on_all vm1
 	for n in "${NODES[@]}"; do

@@ -70,7 +70,7 @@ debian_reboots() {
 
 debian_files() {
 	local n
-	VM_MEMORY=512M vm_files vm1 "interval = 100ms" \
+	VM_MEMORY=512M vm_files vm1 \
 		"disk = /var/lib/remus/debian.qcow2 format=qcow2"
 	for n in alpha beta; do
 		sed -i '/^\(kernel\|initrd\|append\) /d' "$(host_dir "$n" etc)/vm1.conf"

@@ -112,7 +112,7 @@ web_create() { # TASK...
 	done
 	cp "$GUEST_INITRD" "$LAB_DIR/web.initrd"
 	(cd "$WEB_FILES" && find . | cpio --quiet -o -H newc -R 0:0) >>"$LAB_DIR/web.initrd"
-	GUEST_INITRD=$LAB_DIR/web.initrd vm_files web "interval = 100ms" "${WEB_LINES[@]}"
+	GUEST_INITRD=$LAB_DIR/web.initrd vm_files web "${WEB_LINES[@]}"
 	on alpha pcs resource create web ocf:remus:vm config=/etc/remus/web.conf \
 		promotable notify=true
 	settled
