@@ -46,7 +46,7 @@ idle_row() { # VMS
 }
 
 table_idle() {
-	local n most=30
+	local n most=30 BENCH_LOAD
 	[ "$QUICK" = false ] || most=3
 	table idle "An idle VM, over both hosts" "vms|VMs|0" "cpu|CPU %|2" "wakes|wake-ups/s|0" \
 		"qemu|QEMU's CPU %|2" "link|sent kB/s|1" "disk|written kB/s|1"
@@ -61,6 +61,9 @@ table_idle() {
 		idle_add $n
 		((n > 1 && n < most)) || idle_row $n
 	done
+	# Ending all those processes at once would count as load.
+	# shellcheck disable=SC2034 # for table_end
+	BENCH_LOAD=$(cut -d ' ' -f 1 /proc/loadavg)
 	witness_wipe
 	hosts_anew
 	note "For each VM: a QEMU whose guest waits in its BIOS, with a NIC, a disk, interval = auto," \
