@@ -22,8 +22,6 @@ domain_cluster() {
 	VM_ADDR["web"]=${VM_ADDR["vm1"]}
 	for n in alpha beta gamma; do
 		mkdir -p "$(host_dir "$n" disk/var/lib/libvirt)"
-		# A host's network outlasts a case, and with it the rules of libvirt's filters for vnetN.
-		ip netns exec "$(host_ns "$n")" ebtables -t nat --init-table
 	done
 	nodes_with_systemd
 	trio_cluster
@@ -86,16 +84,12 @@ domain_install() {
 	wait_for 180 "an answer of web" vm_ping web
 }
 
-# The client outlasts the case, and a session that ends later would remove the next one's socket.
-session_end() { host_signal client ssh KILL 2>/dev/null || :; }
-
 session_start() {
 	local ssh=(ssh -F none -i "$LAB_DIR/ssh-key" -o StrictHostKeyChecking=no -o BatchMode=yes
 		-o UserKnownHostsFile=/dev/null -o ConnectTimeout=20 -S /run/web.ssh "root@${VM_ADDR[web]}")
 	quiet client rm -f /run/web.ssh
 	wait_for 120 "sshd in the guest" quiet client "${ssh[@]}" -n true
 	host_spawn client ssh "${ssh[@]}" -MN
-	on_exit session_end
 	wait_for 60 "an ssh session" quiet client test -S /run/web.ssh
 	head -c 1M /dev/urandom >"$LAB_DIR/bulk"
 }

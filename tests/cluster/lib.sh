@@ -268,11 +268,16 @@ cluster_lab() {
 	cp -a "$PRODUCT_ROOT" "$HOST_ROOT"
 	install -D "$CLUSTER_DIR/fence_lab" "$HOST_ROOT/usr/sbin/fence_lab"
 	power_start
+	cluster_wire
+}
+
+# The nodes' places and cables, and the client.
+cluster_wire() {
 	local n
 	for n in "${!NODE_ID[@]}"; do
 		node_place "$n"
 	done
-	host_start client - "$CLIENT_IP"
+	HOST_DIRS='' host_start client - "$CLIENT_IP"
 	cluster_hub off
 }
 

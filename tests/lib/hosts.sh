@@ -20,6 +20,7 @@
 # host, so that the host has it installed and the machine does not.
 #
 #   lab_start                      the switch; lab_stop comes by itself
+#   lab_stop, lab_switch           ends all hosts and networks; makes a new switch
 #   host_start NAME REPL_IP SVC_IP [RING_IP]
 #                                  '-' for no such interface or address
 #   host_place, the same           only its place and cables
@@ -62,6 +63,10 @@ lab_start() {
 	on_exit lab_judge_refusals
 	on_exit lab_stop
 	on_exit lab_logs_at_end
+	lab_switch
+}
+
+lab_switch() {
 	lab_add_netns "$LAB_SWITCH"
 	lab_bridge brs
 	lab_bridge brr

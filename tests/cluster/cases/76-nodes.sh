@@ -7,10 +7,9 @@
 stage_trio() {
 	local VM_DISK=64M
 	VMS=(vm1) NODES=(alpha beta gamma)
-	cluster_hub on
-	on_exit cluster_hub off
 	if [ -z "$STAGE_IS_UP" ]; then
 		lab_wipe
+		cluster_hub on
 		trio_cluster
 		trio_vm vm1
 	fi

@@ -129,13 +129,6 @@ qemu_differs() {
 	END
 }
 
-# A host's network outlasts the case.
-rewire_bridge() { # NODE
-	ip -n "$(host_ns "$1")" link set svc0 master br0
-	ip -n "$(host_ns "$1")" address replace "10.77.2.${NODE_ID[$1]}/24" dev br0
-	cluster_hub off
-}
-
 # the first dry run checks all nodes, and each refusal comes before the guest is touched (fresh)
 case_adopt_foreseen() {
 	local raw=$LIBVIRT_IMAGES/web.raw
@@ -171,7 +164,6 @@ case_adopt_foreseen() {
 	ctl_says alpha 1 "witness on gamma does not respond" adopt web --dry-run
 	quiet gamma systemctl kill --signal=CONT remus-node-witness
 
-	on_exit rewire_bridge alpha
 	quiet alpha ip link set svc0 nomaster
 	quiet alpha ip address flush dev br0
 	is_foreseen "bridge br0 is local to this host"
