@@ -311,6 +311,15 @@ int ticket_request_may_boot(const struct ticket_request *r, const struct ticket 
 	return ticket_may_boot(now, &r->known, self, r->above, err, err_bytes);
 }
 
+/* An earlier attempt may have been accepted without this node's learning or storing that.  In a
+ * second generation, ticket_request_may_boot() would take the node for a reinstalled one. */
+static bool repeats_first_boot(const struct ticket_proposer *p, const struct ticket *now)
+{
+	return p->r.purpose == TICKET_FOR_BOOT && p->r.needs_newest &&
+	       p->r.known.generation == 0 && p->r.above == 0 && now->generation == 1 &&
+	       alone_self(p, now);
+}
+
 /* Sets p->next and p->rc. */
 static void change(struct ticket_proposer *p, bool founds)
 {
@@ -330,7 +339,7 @@ static void change(struct ticket_proposer *p, bool founds)
 		p->rc = -EPERM;
 	/* Not allowed, by a value that perhaps only a few have accepted: before
 	 * anybody relies on that, it is decided as it is. */
-	if (p->rc != 0)
+	if (p->rc != 0 || repeats_first_boot(p, &now))
 		p->next = now;
 }
 

@@ -445,6 +445,17 @@ TEST(a_reinstalled_holder_does_not_boot_by_its_name)
 	assert_int_equal(ASK(TICKET_FOR_BOOT, .needs_newest = true, .peer = "b"), 0);
 }
 
+TEST(a_first_boot_can_be_repeated)
+{
+	begin(&(struct ticket){ .generation = 1, .state = TICKET_ALONE, .holder = "a" }, false);
+	for (int attempt = 0; attempt < 2; attempt++) {
+		assert_int_equal(ASK(TICKET_FOR_BOOT, .needs_newest = true), 0);
+		assert_int_equal(outcome.value.generation, 1);
+	}
+	assert_int_equal(ASK(TICKET_FOR_BOOT, .needs_newest = true, .known = outcome.value), 0);
+	assert_int_equal(outcome.value.generation, 2);
+}
+
 static struct ticket_message message(enum ticket_question question)
 {
 	return (struct ticket_message){ .question = question,
@@ -509,6 +520,7 @@ int main(void)
 		cmocka_unit_test(a_pair_replaces_its_only_voter_once_the_backup_has_confirmed),
 		cmocka_unit_test(a_silent_witness_gets_a_seat_only_for_a_backup_that_needs_it),
 		cmocka_unit_test(a_reinstalled_holder_does_not_boot_by_its_name),
+		cmocka_unit_test(a_first_boot_can_be_repeated),
 		cmocka_unit_test(a_nodes_own_ticket_does_not_replace_the_register),
 		cmocka_unit_test(the_holder_votes_a_new_witness_in_by_two_rounds),
 		cmocka_unit_test(without_its_lease_the_holder_changes_no_roster),
