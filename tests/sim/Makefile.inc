@@ -3,7 +3,20 @@
 # random schedules of crashes (tests/sim/sim.h).
 
 check_PROGRAMS += tests/sim/failover_sim
+# With the witness's decisions, because libwitness.a is not built without libmicrohttpd.
 tests_sim_failover_sim_SOURCES = \
+	fence/witness/vote_lease.c \
+	fence/witness/witness.c \
+	fence/witness/witness_alive.c \
+	fence/witness/witness_config.c \
+	fence/witness/witness_config_keys.c \
+	fence/witness/witness_disk.c \
+	fence/witness/witness_evidence.c \
+	fence/witness/witness_health.c \
+	fence/witness/witness_nonce.c \
+	fence/witness/witness_view.c \
+	fence/witness/witness_vms.c \
+	fence/witness/witness_vote.c \
 	tests/sim/failover_sim.c \
 	tests/sim/sim.h \
 	tests/sim/sim_break.c \
@@ -23,11 +36,14 @@ tests_sim_failover_sim_SOURCES = \
 	tests/sim/sim_store_copy.c \
 	tests/sim/sim_store_link.c \
 	tests/sim/sim_when.c \
+	tests/sim/sim_witness.c \
+	tests/sim/sim_witness.h \
+	tests/sim/sim_witness_net.c \
 	tests/sim/sim_world.c \
 	tests/unit/emulated_avx512.c
 
-# The simulation defines conn.h, the daemon's side of ipc.h, the store (disk_link.h,
-# store_ask.h, store_process.h) and what is used of qb_loop itself, so that those
+# The simulation defines conn.h, witness_client.h, the daemon's side of ipc.h, the store
+# (disk_link.h, store_ask.h, store_process.h) and what is used of qb_loop itself, so that those
 # members of libremus.a are not taken.  What cannot be left out that way is wrapped:
 # clocks, disk, and, for --break, the seams where a rule can be broken.
 SIM_WRAP = \
@@ -52,6 +68,8 @@ SIM_WRAP = \
 	-Wl,--wrap=receiver_drop \
 	-Wl,--wrap=intake_matches \
 	-Wl,--wrap=sender_distrust \
+	-Wl,--wrap=takeover_next \
+	-Wl,--wrap=ticket_lease_over_ms \
 	-Wl,--wrap=ticket_load \
 	-Wl,--wrap=ticket_store
 # sim_host.c
@@ -59,9 +77,16 @@ SIM_HOST_WRAP = \
 	-Wl,--wrap=ZSTD_compress2 \
 	-Wl,--wrap=apart_new \
 	-Wl,--wrap=clock_gettime \
+	-Wl,--wrap=clock_jump_watch \
+	-Wl,--wrap=corosync_nodes_read \
+	-Wl,--wrap=disk_job_run \
+	-Wl,--wrap=durable_file_keep_room \
 	-Wl,--wrap=getrandom \
 	-Wl,--wrap=page_sums_fast \
+	-Wl,--wrap=read_file_start \
+	-Wl,--wrap=reserve_fill \
 	-Wl,--wrap=time \
+	-Wl,--wrap=vm_key_check \
 	-Wl,--wrap=xrle_decode \
 	-Wl,--wrap=xrle_decode_apart \
 	-Wl,--wrap=xrle_encode \

@@ -35,6 +35,8 @@ static void run_schedule(uint64_t seed, struct counts *n)
 	nodes_reset();
 	store_reset();
 	outside_reset();
+	if (world.k.witnesses)
+		witnesses_start();
 	operator_reset();
 	while (world.violation[0] == '\0' && !operator_done())
 		if (!world_step() || n->events > limit)
@@ -42,6 +44,7 @@ static void run_schedule(uint64_t seed, struct counts *n)
 	nodes_reset();
 	store_reset();
 	net_reset();
+	witnesses_reset();
 	world_clear();
 	requests_clear();
 	n->schedules++;
@@ -56,10 +59,13 @@ static void print_counts(FILE *f, const struct counts *n)
 		" frames=%" PRIu64 " resyncs_partial=%" PRIu64
 		" resyncs_full=%" PRIu64 " disk_boots=%" PRIu64
 		" disk_takeovers=%" PRIu64 " store_deaths=%" PRIu64
-		" moves=%" PRIu64 " moves_failed=%" PRIu64,
+		" moves=%" PRIu64 " moves_failed=%" PRIu64
+		" witness_takeovers=%" PRIu64 " witness_crashes=%" PRIu64
+		" wrong_deaths=%" PRIu64,
 		n->schedules, n->crashes, n->failovers, n->handovers, n->boots,
 		n->epochs, n->frames, n->partial, n->full, n->disk_boots,
-		n->disk_takeovers, n->store_deaths, n->moves, n->moves_failed);
+		n->disk_takeovers, n->store_deaths, n->moves, n->moves_failed,
+		n->witness_takeovers, n->witness_crashes, n->wrong_deaths);
 }
 
 static void fail(const struct options *o)
@@ -105,8 +111,8 @@ static void usage(FILE *f)
 		"usage: failover_sim [--schedules N] [--failovers N] "
 		"[--seed S] [--verbose]\n"
 		"                    [--break RULE] [--cpu NAME]\n"
-		"Two nodes, a network and an operator in virtual time: "
-		"random crash points,\n"
+		"Two nodes, a network, an operator and, for even seeds, three witnesses\n"
+		"in virtual time: random crash points,\n"
 		"as many schedules as asked for and until there were so many "
 		"failovers.\n"
 		"Rules: %s\nCPUs:",

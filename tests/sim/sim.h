@@ -11,6 +11,7 @@
  *   sim_driver.c    driver.h around it
  *   sim_gate.c      gate_fake behind the effects, and who looks from outside
  *   sim_store.h     the guest's disks, in half of the schedules
+ *   sim_witness.h   three real witnesses, in the schedules with an even seed
  *   sim_node.c      a node's life: its ticket, start, crash, commands
  *   sim_operator.c  faults, and the person who types remusctl
  *   sim_break.c     the rules that can be broken on purpose (--break)
@@ -58,6 +59,9 @@ struct knobs {
 	bool disks; /* the guest writes to some */
 	uint64_t store_ns;
 	unsigned int store_fails;
+	bool witnesses; /* decide the failovers, and not the operator */
+	uint64_t witness_disk_ns;
+	unsigned int witness_mishaps; /* one message in so many is lost, late or duplicated */
 };
 
 struct counts {
@@ -65,6 +69,7 @@ struct counts {
 	uint64_t partial, full, epochs, events;
 	uint64_t disk_boots, disk_takeovers, store_deaths;
 	uint64_t moves, moves_failed;
+	uint64_t witness_takeovers, witness_crashes, wrong_deaths;
 	uint64_t digest; /* the sum of the schedules' digests */
 };
 
@@ -104,6 +109,7 @@ void say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 
 int host_init(void); /* 0, or -errno of a temporary directory */
 void host_reset(void);
+uint64_t host_wall_ms();
 /* The CPU-specific code paths that can run here; NULL after the last one. */
 const char *host_cpu_name(size_t i);
 /* Before the first schedule.  NULL: those that remusd would choose.  False: no such name. */
@@ -132,6 +138,8 @@ struct node {
 	uint64_t frozen_until;
 	uint64_t restart_at;
 	struct ticket disk;
+	uint64_t backup_in; /* the last generation that has named it as the backup */
+	uint64_t ended_in;  /* and the last in which its guest was shut down on purpose */
 	struct driver *driver;
 	struct gate *gate;
 	struct ipc_request *last; /* the operator's newest command */
@@ -218,6 +226,18 @@ void disks_calm(void);
 bool disks_whole(const struct node *n);
 /* Has the backup's what the primary's has? */
 bool disks_equal(const struct node *primary);
+
+/* ---- sim_witness.c, sim_witness_net.c; a node's host is its id ---- */
+
+void witnesses_reset();
+void witnesses_start();
+/* The newest value on any witness's disk: the ticket, or one that may still become it. */
+const struct ticket *witnesses_ticket();
+void witness_crash(unsigned int host, uint64_t restart_at);
+/* No message between witnesses and nodes enters or leaves that host. */
+void witnesses_isolate(unsigned int host, uint64_t ns);
+/* A witness crashes, or a partition begins. */
+void witnesses_trouble();
 
 /* ---- sim_operator.c ---- */
 

@@ -16,6 +16,7 @@
 #include "receiver.h"
 #include "sender.h"
 #include "sim.h"
+#include "ticket_register.h"
 #include "when.h"
 
 enum rule {
@@ -35,6 +36,8 @@ enum rule {
 	ALWAYS_IDLE,	 /* interval = auto: a guest that works is given no time */
 	NOBODY_WAITS,	 /* ... or output is no reason for a checkpoint */
 	LOSSY_TRACKER,	 /* S11: now and then a collection reports nothing */
+	LEASE_UNAWAITED, /* witnesses take the lease that they have granted for expired */
+	TAKEOVER_ONCE,	 /* a backup that got no decision from them does not ask again */
 };
 
 static const char *const names[] = {
@@ -53,6 +56,8 @@ static const char *const names[] = {
 	[ALWAYS_IDLE] = "always-idle",
 	[NOBODY_WAITS] = "nobody-waits",
 	[LOSSY_TRACKER] = "lossy-tracker",
+	[LEASE_UNAWAITED] = "lease-unawaited",
+	[TAKEOVER_ONCE] = "takeover-once",
 };
 
 static enum rule broken;
@@ -73,7 +78,7 @@ const char *break_names(void)
 	       "ack-after-activation stale-old-page no-digest output-ahead "
 	       "writes-uncounted "
 	       "disk-left disk-ahead flush-unawaited ahead-uncopied always-idle nobody-waits "
-	       "lossy-tracker";
+	       "lossy-tracker lease-unawaited takeover-once";
 }
 
 /* The epoch up to which the backup gets what the guest has sent. */
@@ -228,6 +233,23 @@ uint64_t __wrap_when_next(const struct when *w)
 	told.idle |= broken == ALWAYS_IDLE;
 	told.waits &= broken != NOBODY_WAITS;
 	return __real_when_next(&told);
+}
+
+/* ---- witnesses ---- */
+
+typeof(ticket_lease_over_ms) __real_ticket_lease_over_ms, __wrap_ticket_lease_over_ms;
+typeof(takeover_next) __real_takeover_next, __wrap_takeover_next;
+
+uint64_t __wrap_ticket_lease_over_ms(uint64_t now_ms, uint32_t lease_ms)
+{
+	return broken == LEASE_UNAWAITED ? now_ms : __real_ticket_lease_over_ms(now_ms, lease_ms);
+}
+
+enum takeover __wrap_takeover_next(enum takeover now, enum takeover_event e)
+{
+	if (broken == TAKEOVER_ONCE && e == TAKEOVER_UNDECIDED)
+		e = TAKEOVER_REFUSED;
+	return __real_takeover_next(now, e);
 }
 
 /* ---- disks ---- */

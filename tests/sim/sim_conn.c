@@ -161,12 +161,10 @@ size_t conn_unsent_bytes(struct conn *c)
 	return c->queued;
 }
 
-/* Only witnesses need the early warning, and no schedule here has them. */
 void conn_watch_silence(struct conn *c, conn_silence_fn *fn, void *ctx)
 {
-	(void)c;
-	(void)fn;
-	(void)ctx;
+	c->on_silence = fn;
+	c->silence_ctx = ctx;
 }
 
 void conn_set_times(struct conn *c, uint32_t heartbeat_ms, uint32_t timeout_ms, uint32_t stall_ms)

@@ -124,17 +124,20 @@ static void guest_ends(struct node *n, const char *why)
 {
 	struct driver *d = n->driver;
 	enum guest_phase was = d->phase;
+	bool is_off = strcmp(why, DRIVER_POWERED_OFF) == 0;
 
 	if (was == G_EMPTY || d->dying)
 		return;
 	say("%s: the guest dies by itself", n->name);
+	if (is_off || n->vm->end_wanted)
+		n->ended_in = n->disk.generation;
 	become_empty(d);
 	if (was == G_PREPARING)
 		d->ev->standby(d->ctx, -EIO, "died");
 	else if (was == G_BOOTING || was == G_LOADING)
 		d->ev->running(d->ctx, -EIO, "died");
 	else
-		d->ev->gone(d->ctx, 0, why);
+		d->ev->gone(d->ctx, is_off ? 0 : -1, why);
 }
 
 void guest_crash(struct node *n)
@@ -307,6 +310,8 @@ static int sim_activate(struct driver *d, const void *device, size_t bytes,
 	d->head = h;
 	outside_resume(d->n, h.state);
 	world.n->failovers++;
+	world.n->witness_takeovers += d->n->vm->resumed_by != NULL &&
+				      !standby_handed_over(d->n->vm->standby);
 	d->phase = G_LOADING;
 	d->call++;
 	answer_later(d);
@@ -372,6 +377,8 @@ static void sim_kill(struct driver *d, const struct discard_permit *permit)
 	    (standby_epoch(d->n->vm->standby) > 0 || lost_at_takeover(d->n->vm)) &&
 	    !operator_gave_up(d->n))
 		violate("S10: %s ends a standby that has the only epoch", d->n->name);
+	if (guest_runs(d->n) && (d->n->vm->end_wanted || d->n->vm->phase == VM_STOPPING))
+		d->n->ended_in = d->n->disk.generation;
 	d->dying = true; /* and until it is dead it may run */
 	d->call++;
 	answer_later(d);

@@ -294,6 +294,16 @@ static void sim_stats(const struct gate *g, struct gate_stats *out)
 	gate_fake_ops.stats(g, out);
 }
 
+static void sim_network(struct gate *g, struct gate_network *out)
+{
+	gate_fake_ops.network(g, out);
+}
+
+static void sim_recheck(struct gate *g)
+{
+	gate_fake_ops.recheck(g);
+}
+
 static void sim_destroy(struct gate *g)
 {
 	node_of(g)->gate = NULL;
@@ -316,5 +326,7 @@ const struct gate_ops sim_gate_ops = {
 	.shut = sim_shut,
 	.state = sim_state,
 	.stats = sim_stats,
+	.network = sim_network,
+	.recheck = sim_recheck,
 	.destroy = sim_destroy,
 };

@@ -15,9 +15,11 @@
 #include <zstd_errors.h>
 
 #include "apart.h"
+#include "clock_jump.h"
 #include "codec_xrle.h"
+#include "disk_job.h"
 #include "page_sums.h"
-#include "sim.h"
+#include "sim_witness.h"
 #include "util.h"
 #include "version.h"
 
@@ -48,9 +50,14 @@ WRAP(ssize_t, getrandom, void *buf, size_t bytes, unsigned int flags)
 
 /* ---- the date, files, processes and the environment ---- */
 
+uint64_t host_wall_ms()
+{
+	return UINT64_C(1'700'000'000'000) + world.now / MS;
+}
+
 WRAP(time_t, time, time_t *out)
 {
-	time_t t = (time_t)(1700000000 + world.now / SEC);
+	time_t t = (time_t)(host_wall_ms() / 1000);
 
 	if (out != NULL)
 		*out = t;
@@ -63,6 +70,59 @@ WRAP(int, clock_gettime, clockid_t clock, struct timespec *out)
 	out->tv_sec = clock == CLOCK_REALTIME ? __wrap_time(NULL) : (time_t)(world.now / SEC);
 	out->tv_nsec = (long)(world.now % SEC);
 	return 0;
+}
+
+/* Nobody sets the wall clock. */
+WRAP(int, clock_jump_watch, struct clock_jump **out, qb_loop_t *, void (*)(void *), void *)
+{
+	*out = nullptr;
+	return 0;
+}
+
+/* The cluster of `witness = nodes`.  sim_witness_net.c needs no address. */
+WRAP(void, corosync_nodes_read, struct corosync_nodes *out)
+{
+	for (out->n = 0; out->n < HOSTS; out->n++)
+		out->node[out->n] = (struct corosync_node){ .name = { host_names[out->n][0] },
+							    .link = { "simulated" } };
+}
+
+typeof(disk_job_run) __real_disk_job_run;
+
+/* The storage proof's write to the state directory (vm_proof.h), which fails as a ticket's does. */
+WRAP(void, disk_job_run, struct disk_job **slot, const struct disk_job_kind *kind,
+     const struct vm_config *c, void *data, void *ctx)
+{
+	const struct vm *vm = nodes[c->state_dir[0] == 'b'].vm;
+
+	if (vm == nullptr || slot != &vm->proof.directory)
+		__real_disk_job_run(slot, kind, c, data, ctx);
+	else if (world.faults && one_in(world.k.disk_fails))
+		kind->done(ctx, data, -EIO, "the state directory fails");
+	else
+		kind->done(ctx, data, 0, "");
+}
+
+/* The checks of S11 find room for the ticket, the key, and the reserve; but nothing in /proc. */
+WRAP(int, durable_file_keep_room, const char *)
+{
+	return 0;
+}
+
+WRAP(int, vm_key_check, struct vm *, char *, size_t)
+{
+	return 0;
+}
+
+WRAP(int, reserve_fill, struct reserve *, uint64_t, char *, size_t)
+{
+	return 0;
+}
+
+WRAP(ssize_t, read_file_start, char *text, size_t, const char *, ...)
+{
+	text[0] = '\0';
+	return -ENOENT;
 }
 
 /* The sandbox is a real process, which only some hosts allow.  Without one remusd reads the pages

@@ -129,6 +129,8 @@ static void watch(void *data, uint64_t arg)
 		return;
 	}
 	world_at(beat + rnd(beat / 2), c->node, watch, c, 0);
+	if (c->on_silence != NULL)
+		c->on_silence(c->silence_ctx, world.now - c->heard_at >= 2 * beat);
 }
 
 static void end_up(struct conn *c)

@@ -36,6 +36,8 @@ struct conn {
 	bool again; /* the frame that has landed is to land once more, */
 	bool waits; /* but not before conn_go_on() */
 	uint64_t heard_at, awake_at, last_arrival;
+	conn_silence_fn *on_silence;
+	void *silence_ctx;
 	uint8_t *reserved;
 	size_t reserved_bytes;
 };

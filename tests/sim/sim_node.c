@@ -82,6 +82,8 @@ int __wrap_ticket_store(const struct ticket *t, const char *path, char *err,
 	    ticket_to_str(t, str, sizeof(str)),
 	    (unsigned long long)t->generation);
 	n->disk = *t;
+	if (strcmp(t->backup, n->name) == 0)
+		n->backup_in = t->generation;
 	return 0;
 }
 
@@ -217,6 +219,31 @@ const struct gate_ops *__wrap_gate_find(const char *name)
 	return &sim_gate_ops;
 }
 
+/* `witness = nodes`, as remusctl adopt writes it, and the defaults that follow from that line. */
+static void use_witnesses(struct vm_config *c)
+{
+	struct config_entry line = { .key = (char[]){ "witness" }, .value = (char[]){ "nodes" } };
+	struct vm_config *users = vm_config_skim(&(struct config_lines){ .entry = &line, .count = 1 });
+
+	if (users == nullptr)
+		abort();
+	free(c->arbiter);
+	c->arbiter = strdup(users->arbiter);
+	c->node_witnesses = users->node_witnesses;
+	c->takeover_clients = users->takeover_clients;
+	c->alone_run = users->alone_run;
+	c->lease_ms = users->lease_ms;
+	c->witness_timeout_ms = users->witness_timeout_ms;
+	c->heartbeat_ms = users->heartbeat_ms;
+	c->link_timeout_ms = users->link_timeout_ms;
+	c->output_timeout_ms = users->output_timeout_ms;
+	c->interval_ms = users->interval_ms;
+	c->interval_auto = users->interval_auto;
+	c->nodes = 2;
+	memcpy(c->listed, c->node, sizeof(c->node));
+	vm_config_free(users);
+}
+
 static struct vm_config *config_of(const struct node *n)
 {
 	struct vm_config *c = calloc(1, sizeof(*c));
@@ -250,7 +277,18 @@ static struct vm_config *config_of(const struct node *n)
 	c->run_dir = strdup(n->name);
 	c->stored = c->disks = k->disks;
 	c->disk[0].path[0] = c->disk[0].path[1] = "/simulated";
+	if (k->witnesses)
+		use_witnesses(c);
 	return c;
+}
+
+/* What vm_watch.c does each second.  A check of the witnesses would otherwise never pass again. */
+static void check_fitness(void *data, uint64_t)
+{
+	struct node *n = data;
+
+	vm_check_fitness(n->vm);
+	world_at(SEC, n, check_fitness, n, 0);
 }
 
 void node_start(struct node *n)
@@ -269,6 +307,8 @@ void node_start(struct node *n)
 		n->vm = NULL;
 		if (!n->crashed)
 			violate("%s does not start: %s", n->name, err);
+	} else if (world.k.witnesses) {
+		world_at(0, n, check_fitness, n, 0);
 	}
 }
 
@@ -291,6 +331,8 @@ static void reap(struct node *n)
 		violate("%s: %u timers or jobs outlive their owner", n->name,
 			n->jobs);
 	n->restart_at = world.now + rnd_in(50 * MS, 3 * SEC);
+	if (crashed && n->host_crash)
+		witness_crash(n->id, n->restart_at);
 }
 
 void nodes_reap(void)

@@ -7,6 +7,10 @@
  * boot anew, with --peer-is-dead, and also to activate the other one from a
  * state of that generation or before.  What was decided is written down when
  * the command is given, whether or not an answer comes.
+ *
+ * With witnesses the operator decides no failover: it activates only a backup that was handed the
+ * guest, and never vouches for `alone`.  It boots the guest when no checkpoint is left to take
+ * over, and sometimes when it is wrong about a death.
  */
 #include <string.h>
 
@@ -95,15 +99,42 @@ static bool has_the_disk(const struct node *n)
 	       (t->state == TICKET_PROTECTED && ticket_equal(mine, theirs));
 }
 
+/* The witnesses' ticket lets this node's guest, or its checkpoint, still serve. */
+static bool has_claim(const struct node *n)
+{
+	const struct ticket *t = witnesses_ticket();
+	bool holds = t->state != TICKET_NONE && strcmp(t->holder, n->name) == 0;
+
+	if (guest_runs(n))
+		return holds;
+	return t->generation == n->backup_in && (holds || t->state == TICKET_PROTECTED);
+}
+
 /* ---- commands that decide ---- */
 
 static bool may_activate(const struct node *n)
 {
 	const struct ticket *t = ticket_of(n);
 
+	if (world.k.witnesses) /* only the second half of a switchover by `demote` */
+		return phase_of(n) == VM_BACKUP && standby_handed_over(n->vm->standby) &&
+		       has_claim(n);
 	return phase_of(n) == VM_BACKUP && standby_epoch(n->vm->standby) > 0 &&
 	       t->state == TICKET_PROTECTED &&
 	       t->generation > op.given_up[n->id];
+}
+
+/* A boot would discard a checkpoint that is to be resumed. */
+static bool awaits_takeover(const struct node *n)
+{
+	char why[256];
+
+	if (!world.k.witnesses)
+		return may_activate(n);
+	if (n->vm->takeover != TAKEOVER_RESTS)
+		return true;
+	return standby_may_activate(n->vm->standby, true, why, sizeof(why)) == 0 &&
+	       has_claim(n) && n->backup_in > other(n)->ended_in;
 }
 
 static json_t *forced(bool peer_is_dead)
@@ -165,7 +196,7 @@ static void mend_primary(struct node *n)
 
 	if (one_in(!link_up(n) ? 4 : 40))
 		command(n, "protect", NULL);
-	if (busy(n))
+	if (busy(n) || world.k.witnesses)
 		return;
 	if (lonely && one_in(12))
 		go_alone(n);
@@ -196,8 +227,8 @@ static void mend(void)
 	}
 	if (p == NULL && phase_of(&nodes[0]) == VM_BACKUP &&
 	    phase_of(&nodes[1]) == VM_BACKUP && usable(&nodes[0]) &&
-	    usable(&nodes[1]) && !may_activate(&nodes[0]) &&
-	    !may_activate(&nodes[1]) && one_in(3))
+	    usable(&nodes[1]) && !awaits_takeover(&nodes[0]) &&
+	    !awaits_takeover(&nodes[1]) && one_in(3))
 		cold_boot(has_the_disk(first) ? first : other(first));
 }
 
@@ -216,6 +247,24 @@ static void cut_for(uint64_t ns)
 
 	net_cut(how != 0, how != 1);
 	world_at(ns, NULL, heal, NULL, 0);
+	if (world.k.witnesses && one_in(2)) /* all networks of one host */
+		witnesses_isolate((unsigned int)rnd(2), ns);
+}
+
+/* While the guest serves alone, its host is cut off, and the other node is told that it is dead.
+ * The witnesses must wait until its lease is over, or see the guest again. */
+static void mistake_for_dead(void)
+{
+	struct node *p = primary();
+	uint64_t ns = rnd(5 * SEC);
+
+	if (p == NULL || link_up(p) || !primary_is_alone(p->vm->primary) || !usable(other(p)) ||
+	    phase_of(other(p)) != VM_BACKUP)
+		return;
+	world.n->wrong_deaths++;
+	cut_for(ns);
+	witnesses_isolate(p->id, ns);
+	command(other(p), "start", forced(true));
 }
 
 static void crash(struct node *n)
@@ -327,7 +376,12 @@ static void trouble(void)
 	case 7: freeze(&nodes[rnd(2)]); break;
 	case 8: hand_over(primary()); break;
 	case 13: move(&nodes[rnd(2)]); break;
-	case 9: snatch(other(p)); break;
+	case 9:
+		if (world.k.witnesses)
+			crash(p);
+		else
+			snatch(other(p));
+		break;
 	case 10:
 		if (usable(p) && one_in(2))
 			command(p, "stop", NULL);
@@ -347,6 +401,8 @@ static void trouble(void)
 	}
 	if (world.k.disks && one_in(5))
 		store_trouble(&nodes[rnd(2)]);
+	while (world.k.witnesses && one_in(2))
+		witnesses_trouble();
 }
 
 /* ---- time goes by ---- */
@@ -382,6 +438,9 @@ static void begin_end(void)
 	op.calm_since = 0;
 	world.faults = false;
 	world.k.bytes_per_sec = 0;
+	/* Or rnd_delay() goes on stalling the link for longer than output_timeout. */
+	if (world.k.witnesses)
+		world.k.latency_ns = min_u64(world.k.latency_ns, MS);
 	net_cut(false, false);
 	disks_calm();
 	for (int i = 0; i < 2; i++)
@@ -417,6 +476,8 @@ static void tick(void *data, uint64_t arg)
 	(void)arg;
 	restart_dead();
 	mend();
+	if (world.k.witnesses && world.faults && one_in(60))
+		mistake_for_dead();
 	is_calm = calm();
 	if (op.ending && is_calm) {
 		requests_check();
@@ -428,7 +489,7 @@ static void tick(void *data, uint64_t arg)
 	if (op.ending) {
 		if (world.now - op.round_began > END_PATIENCE)
 			why_not_calm();
-	} else if (is_calm || one_in(40) ||
+	} else if (is_calm || one_in(world.k.witnesses ? 80 : 40) || /* leases take time */
 		   world.now - op.round_began > ROUND_PATIENCE) {
 		next_round();
 	}
@@ -452,6 +513,8 @@ static bool was_told(const struct node *n, const char *cmd)
 
 bool operator_gave_up(const struct node *n)
 {
+	if (world.k.witnesses && !has_claim(n))
+		return true;
 	return op.guest_given_up[n->id] >= ticket_of(n)->generation || was_told(n, "demote") ||
 	       was_told(n, "stop") || was_told(n, "move") || was_told(other(n), "move");
 }

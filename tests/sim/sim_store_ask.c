@@ -184,6 +184,11 @@ static int do_it(struct store *s, struct question *q)
 			 s->mode == STORE_THROUGH ? "through" : "held",
 			 store_failing(s) ? "failing" : "good",
 			 s->whole ? "yes" : "no");
+	else if (strcmp(q->line, "sync") == 0)
+		store_sync(s);
+	else if (strcmp(q->line, "prove") == 0)
+		snprintf(q->text, sizeof(q->text), "proof=%s",
+			 proof_result_to_str(store_failing(s) ? PROOF_FAILED : PROOF_GOOD));
 	else if (strcmp(q->line, "waits") == 0)
 		snprintf(q->text, sizeof(q->text), "disk_ms=%" PRIu64,
 			 s->hung_until > world.now ? (world.now - s->hung_since) / MS : 0);

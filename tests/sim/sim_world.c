@@ -326,8 +326,14 @@ static void draw_knobs(struct knobs *k)
 	k->disks = one_in(2);
 	k->store_ns = one_in(4) ? rnd(5 * MS) : rnd(MS / 4);
 	k->store_fails = one_in(4) ? (unsigned int)rnd_in(3, 20) : 0;
-	if (k->disks && k->conn_queue < 1 << 20) /* a store's frame has to fit */
+	k->witnesses = world.seed % 2 == 0;
+	/* A store's frame has to fit, and a PROBE. */
+	if ((k->disks || k->witnesses) && k->conn_queue < 1 << 20)
 		k->conn_queue += 256 << 10;
+	if (!k->witnesses)
+		return;
+	k->witness_disk_ns = one_in(4) ? rnd(100 * MS) : rnd(5 * MS);
+	k->witness_mishaps = one_in(2) ? (unsigned int)rnd_in(5, 100) : 0;
 }
 
 void world_reset(uint64_t seed, struct counts *n)

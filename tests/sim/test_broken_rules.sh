@@ -60,6 +60,9 @@ finds flush-unawaited S9
 finds ahead-uncopied S2 S5
 finds always-idle share
 finds nobody-waits wait
+# Only the schedules with witnesses have these rules.
+finds lease-unawaited S1
+finds takeover-once liveness
 # The audit finds a tracker that loses writes, unless a takeover comes first.
 for seed in $(seq 100) none; do
 	[ "$seed" != none ] || { echo "test_broken_rules: lossy-tracker: not found"; failed=1; }
