@@ -250,6 +250,15 @@ enum handshake_verdict handshake_judge(const struct wire_hello *local,
 	return verdict;
 }
 
+enum wire_refusal handshake_older_code(const struct ticket *known, const char *primary,
+				       uint64_t generation)
+{
+	if (known->generation == generation && known->state == TICKET_ALONE &&
+	    strcmp(known->holder, primary) == 0)
+		return WIRE_REFUSE_BUSY;
+	return WIRE_REFUSE_STALE;
+}
+
 int handshake_refusal_is_final(const struct wire_refuse *refuse,
 			       const struct wire_hello *local)
 {

@@ -91,6 +91,13 @@ enum handshake_verdict handshake_judge(const struct wire_hello *local,
 				       const char *peer_node,
 				       struct wire_refuse *refuse);
 
+/* The code with which a backup refuses a primary of `generation`, whose ticket is older than
+ * `known`.  The witnesses may have told the backup first that this very primary goes on alone.
+ * STALE would end the only guest then, so the code is BUSY. */
+struct ticket;
+enum wire_refusal handshake_older_code(const struct ticket *known, const char *primary,
+				       uint64_t generation);
+
 /* The peer refused us, a primary, with this: is our guest obsolete? */
 int handshake_refusal_is_final(const struct wire_refuse *refuse,
 			       const struct wire_hello *local);

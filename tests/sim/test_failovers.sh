@@ -14,3 +14,4 @@ failovers=650
 holds --failovers "$failovers" --schedules 100 --seed "${REMUS_SIM_SEED:-1}"
 happened crashes handovers resyncs_partial resyncs_full disk_boots disk_takeovers \
 	store_deaths moves moves_failed witness_takeovers witness_crashes wrong_deaths
+holds --schedules 1 --seed 910001208 # the backup learns of alone(primary) before the primary does

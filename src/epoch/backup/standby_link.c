@@ -35,9 +35,10 @@ void standby_refuse_told(struct standby *s, struct conn *c, int rc,
 	const struct ticket *now = arbiter_ticket(s->env);
 	unsigned int code = WIRE_REFUSE_BUSY;
 
-	if (rc == -EPERM)
-		code = ticket_cmp(now, &s->noted) > 0 ? WIRE_REFUSE_STALE
-						      : WIRE_REFUSE_ROLE;
+	if (rc == -EPERM && ticket_cmp(now, &s->noted) > 0)
+		code = handshake_older_code(now, s->noted.holder, s->noted.generation);
+	else if (rc == -EPERM)
+		code = WIRE_REFUSE_ROLE;
 	standby_refuse_conn(s, c, code, why);
 	conn_close(c);
 }
@@ -194,6 +195,8 @@ static void got_hello(struct standby *s, struct conn *c,
 		match_primary(s, peer.capabilities, &local);
 	if (parsed)
 		v = handshake_judge(&local, &peer, env_peer(s->env)->name, &r);
+	if (v == HANDSHAKE_REFUSE && r.code == WIRE_REFUSE_STALE)
+		r.code = handshake_older_code(arbiter_ticket(s->env), peer.node, peer.generation);
 	if (v == HANDSHAKE_OK)
 		s->tells_end = (peer.capabilities & HANDSHAKE_CAP_FAREWELL) != 0;
 	if (v == HANDSHAKE_OK)

@@ -391,6 +391,17 @@ static void only_superseded_and_stale_are_final_and_not_by_the_old(void **state)
 		}
 }
 
+static void a_primary_that_has_yet_to_learn_of_its_alone_keeps_the_guest(void **)
+{
+	const struct ticket alone = { .generation = 5, .state = TICKET_ALONE, .holder = "a" };
+	const struct ticket none = { .generation = 5, .state = TICKET_NONE };
+
+	assert_int_equal(handshake_older_code(&alone, "a", 5), WIRE_REFUSE_BUSY);
+	assert_int_equal(handshake_older_code(&alone, "b", 5), WIRE_REFUSE_STALE);
+	assert_int_equal(handshake_older_code(&alone, "a", 4), WIRE_REFUSE_STALE);
+	assert_int_equal(handshake_older_code(&none, "a", 5), WIRE_REFUSE_STALE);
+}
+
 static void names_of_full_length_make_no_torn_text(void **state)
 {
 	struct wire_hello a = hello("a", P, UINT64_MAX, ALONE);
@@ -463,6 +474,7 @@ int main(void)
 		cmocka_unit_test(nobody_steps_down_for_an_older_ticket_nor_both),
 		cmocka_unit_test(
 			only_superseded_and_stale_are_final_and_not_by_the_old),
+		cmocka_unit_test(a_primary_that_has_yet_to_learn_of_its_alone_keeps_the_guest),
 		cmocka_unit_test(names_of_full_length_make_no_torn_text),
 		cmocka_unit_test(a_stopped_backup_accepts_its_own_generation),
 		cmocka_unit_test(an_unknown_machine_is_not_told),
