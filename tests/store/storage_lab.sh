@@ -76,6 +76,7 @@ protect_a() {
 	protects a
 	writes a 1 4M
 	eventually "b has the write" has b 1 4M
+	eventually "a has the write" has a 1 4M # the primary may write it later than its backup
 }
 
 protected_pair() {
