@@ -33,9 +33,11 @@
 # A section that a test skips is counted too: see skips.sh.
 #
 # A part that ends with an error without having counted one, counts as failed.
-# The first comment line after the licence is its title.  A line `# when: all` leaves it to --all,
-# `# when: long` to --long; `# when: everyday` keeps it out of both.  $CHECK_ALL, $CHECK_LONG and
-# $CHECK_ONLY tell of those options, and $CHECK_AS_CLONED of an everyday run in an unchanged clone.
+# The first comment line after the licence is its title.  A line `# when: core` leaves it to --core
+# and --all, `# when: all` to the slices and --all, and `# when: long` to --long; `# when: everyday`
+# keeps it out of --all.  $CHECK_ALL (also set in a slice), $CHECK_LONG and $CHECK_ONLY tell of those
+# options, and $CHECK_AS_CLONED of an everyday run in an unchanged clone.  A search for faults begins
+# at $CHECK_SEED, which is new in each slice and 1 otherwise.
 # `# runs: beside` and `# runs: idle` are explained in schedule.sh.
 
 . "${BASH_SOURCE[0]%/*}/progress.sh"
@@ -334,13 +336,13 @@ t_make_check() {
 	t_log_seq=$((t_log_seq + 1))
 	log=$PART_DIR/log.$t_log_seq
 	begin=$(now_ms)
-	make -C "$dir" -j"$T_TESTS_AT_ONCE" "$@" </dev/null >"$log" 2>&1 \
-		TESTS_ENVIRONMENT="$BASH $SRC/tests/lib/kept.sh $log.kept" ||
-		rc=$?
+	# Each test counts as it ends, for a slice may end before make does.
 	while read -r kind test _; do
+		[[ $kind == @(PASS|FAIL|SKIP|ERROR|XPASS|XFAIL): ]] || continue
 		counted=1
 		T_TEST=$test
 		kept=$log.kept/$test
+		wait_until 10 test -s "$kept.ms" || : # kept.sh writes it after the driver's line
 		took=$(cat "$kept.ms" 2>/dev/null) || took=0
 		case $kind in
 		PASS: | XFAIL:) t_passed "$test" "$took" "$kept.log" ;;
@@ -353,7 +355,12 @@ t_make_check() {
 			t_show "$test" "$kept.log"
 			;;
 		esac
-	done < <(grep -E '^(PASS|FAIL|SKIP|ERROR|XPASS|XFAIL): ' "$log")
+	done < <({
+		make -C "$dir" -j"$T_TESTS_AT_ONCE" "$@" </dev/null 2>&1 \
+			TESTS_ENVIRONMENT="$BASH $SRC/tests/lib/kept.sh $log.kept" || rc=$?
+		echo "$rc" >"$log.rc"
+	} | tee "$log")
+	rc=$(<"$log.rc")
 	T_TEST=
 	[ "$rc" -ne 0 ] || [ "$counted" -ne 0 ] || t_skip "make $1" "no tests"
 	# A broken build that comes after some passes must not pass.

@@ -4,6 +4,9 @@
 # schedule.sh - runs the parts of tests/check, some of them beside each other.
 #
 #   schedule FILE...   all of them; each counts in $RESULTS, by parts.sh
+#   SCHEDULE_ENDS      a value of $SECONDS at which it stops.  What has passed or failed by then
+#                      counts, and nothing after that.
+#   schedule_order SEED FILE...   prints them in that seed's order, a line each
 #
 # A line in the head of a part says what it bears:
 #
@@ -43,7 +46,33 @@ PART_SCRIPT='
 		export REMUS_PRODUCT=$CHECK_DIR/product
 	mkdir -p "$PART_DIR"; cd "$PART_DIR"; . "$1"'
 
+schedule_order() {
+	local file
+	for file in "${@:2}"; do
+		printf '%s\t%s\n' "$(sha256sum <<<"$1 $(part_name "$file")")" "$file"
+	done | LC_ALL=C sort | cut -f 2
+}
+
+schedule_is_over() { [[ -n ${SCHEDULE_ENDS:-} && $SECONDS -ge $SCHEDULE_ENDS ]]; }
+
+# A test that is being ended may report that as its failure.
+schedule_stop() {
+	local name
+	cp "$RESULTS" "$RESULTS.in-time"
+	for name in "${!PART_PID[@]}"; do
+		[ ! -e "$CHECK_DIR/$name.failures" ] || cp "$CHECK_DIR/$name".failures{,.in-time}
+	done
+	parts_end +1
+	mv "$RESULTS.in-time" "$RESULTS"
+	for name in "${!PART_PID[@]}"; do
+		rm -f "$CHECK_DIR/$name.failures"
+		[ ! -e "$CHECK_DIR/$name.failures.in-time" ] || mv "$CHECK_DIR/$name".failures{.in-time,}
+	done
+	PART_PID=() PARTS_IDLE=()
+}
+
 part_begin() { # FILE KIND [held]
+	! schedule_is_over || return 0
 	local name
 	local run=(bash -euo pipefail -c "$PART_SCRIPT" "$SRC/tests" "$1")
 	name=$(part_name "$1")
@@ -112,6 +141,7 @@ more_run() { # KIND THAN
 part_await() {
 	local name ended=
 	while [ -z "$ended" ]; do
+		! schedule_is_over || schedule_stop
 		if [ -n "$IDLE_MAY_RUN" ] && [ ${#PARTS_IDLE[@]} -gt 0 ] &&
 			! more_run idle 0; then
 			part_begin "${PARTS_IDLE[0]}" idle held
@@ -153,7 +183,7 @@ schedule() {
 	[ $# -gt 1 ] || only_one=1
 	logs_begin
 	on_exit parts_end
-	PARTS_IDLE=()
+	PARTS_IDLE=() IDLE_MAY_RUN=
 	for file; do
 		[ "$(part_kind "$file")" != idle ] || PARTS_IDLE+=("$file")
 	done
@@ -179,7 +209,7 @@ schedule() {
 }
 
 # An interruption: first tell all, then wait for each.
-parts_end() {
+parts_end() { # [LINES to show of each, as for tail]
 	local name
 	for name in "${!PART_PID[@]}"; do
 		kill -s TERM -- "-${PART_PID[$name]}" 2>/dev/null || :
@@ -188,7 +218,7 @@ parts_end() {
 		wait_pid_end "${PART_PID[$name]}" 30 || :
 		part_end_leftovers "${PART_PID[$name]}"
 		kill -s KILL -- "-${PART_PID[$name]}" 2>/dev/null || :
-		[ ! -e "$CHECK_DIR/$name.out" ] || tail -n 15 "$CHECK_DIR/$name.out"
+		[ ! -e "$CHECK_DIR/$name.out" ] || tail -n "${1:-15}" "$CHECK_DIR/$name.out"
 		echo "   $name was interrupted after $((SECONDS - PART_BEGAN[$name])) s"
 	done
 }

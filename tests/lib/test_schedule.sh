@@ -16,7 +16,7 @@ RESULTS=$CHECK_DIR/results
 MARKS=$CHECK_DIR/marks
 REMUS_LOGS=$CHECK_DIR/logs
 export CHECK_DIR SRC RESULTS MARKS REMUS_LOGS
-unset CHECK_PROGRESS
+unset CHECK_PROGRESS SCHEDULE_ENDS
 parts=$CHECK_DIR/parts
 mkdir "$parts"
 
@@ -135,7 +135,7 @@ cat >"$MARKS/Makefile" <<'END'
 kept = $(lastword $(TESTS_ENVIRONMENT))
 check:
 	@mkdir $(kept); for t in once never sections cmocka; do \
-		sh $$t >$(kept)/$$t.log && echo "PASS: $$t" || \
+		echo 1 >$(kept)/$$t.ms; sh $$t >$(kept)/$$t.log && echo "PASS: $$t" || \
 			{ echo "SKIP $$t" >>$(kept)/$$t.log; echo "SKIP: $$t"; }; done
 END
 echo '[ "$PART" = b ] || { echo "not in a"; exit 77; }' >"$MARKS/once"
@@ -186,6 +186,33 @@ for n in a b c; do
 	grep -q "^   $n was interrupted" "$CHECK_DIR/shown" ||
 		complain "nothing is said of $n"
 done
+
+# ---- a slice ends in time, and counts what it has seen until then ----
+begin
+cat >"$MARKS/Makefile" <<'END'
+kept = $(lastword $(TESTS_ENVIRONMENT))
+check:
+	@mkdir $(kept); cd $(kept); for t in good bad; do echo 1 >$$t.ms; echo why >$$t.log; done; \
+		echo "PASS: good"; echo "FAIL: bad"; sleep 1000
+END
+part 1-make beside <<<'t_make_check "$MARKS" check'
+part 2-lab beside <<<'on_exit t_count fail "by the signal" 0
+	t_run early true; sleep 1000 & echo $! >"$MARKS/lab"; wait'
+part 3-late <<<'t_run late true'
+part 4-idle idle <<<'t_run endless sleep 1000'
+schedule_is_over() { grep -q "make: bad" "$RESULTS" && [ -s "$MARKS/lab" ]; }
+! run_all || complain "a failure in a part that the slice has ended does not count"
+[ "$(cut -f 1,2 "$RESULTS" | sort | xargs)" = "fail make: bad pass lab: early pass make: good" ] ||
+	complain "counted: $(cat "$RESULTS")"
+pid_ended "$(cat "$MARKS/lab")" || complain "a lab outlives its slice"
+. "$here/schedule.sh"
+: >"$RESULTS"
+! SCHEDULE_ENDS=0 run_all || complain "a slice without a test passes"
+[ ! -s "$RESULTS" ] || complain "a part begins after the slice's end"
+order() { schedule_order "$1" "$2"/1-{a..z}.sh | sed 's/.*1-\(.\).sh/\1/' | tr -d '\n'; }
+[ "$(order one /here)" = "$(order one /there)" ] || complain "one seed has two orders"
+[ "$(order one /here)" != "$(order two /here)" ] || complain "two seeds have one order"
+[ "$(order one /here | grep -o . | sort | xargs)" = "$(echo {a..z})" ] || complain "a part is lost"
 
 # ---- a long run goes on where it was, and remembers the commits ----
 begin

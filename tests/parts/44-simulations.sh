@@ -13,7 +13,10 @@ plans=$(cache_dir)/plans-$({ tools_digest && cat "$SRC"/tests/sim/agent/*; } | s
 export REMUS_SIM_PLANS=$PART_DIR/plans
 [ ! -e "$plans" ] || mv "$plans" "$REMUS_SIM_PLANS"
 rm -f "${plans%-*}"-*
-for script in tests/sim/test_failovers.sh $(t_make_words "$GCC_BUILD" BROKEN_SH); do
+t_beside tests/sim/test_failovers.sh env "REMUS_SIM_SEED=${REMUS_SIM_SEED:-$CHECK_SEED}" \
+	bash "$SRC/tests/sim/test_failovers.sh"
+# These keep their seeds, with which they find each broken rule in time.
+for script in $(t_make_words "$GCC_BUILD" BROKEN_SH); do
 	t_beside "$script" bash "$SRC/$script"
 done
 t_beside tests/qdevice/test_qdevice_world "$GCC_BUILD/tests/qdevice/test_qdevice_world"

@@ -1,12 +1,12 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# random schedules of the ticket's witnesses, nodes and fences; with --long, others each time
+# random schedules of the ticket's witnesses, nodes and fences; in a slice or with --long, new ones
 # when: all
 # runs: idle
 
 t_gcc_build
 t_run "builds ticket_sim" make -s -C "$GCC_BUILD" tests/sim/ticket_sim
-schedules=20000 seed=1
+schedules=20000 seed=$CHECK_SEED
 [ -z "${CHECK_LONG:-}" ] || schedules=1000000 seed=$(date +%s)
 t_run "$schedules schedules" "$GCC_BUILD/tests/sim/ticket_sim" \
 	--schedules "$schedules" --seed "${REMUS_SIM_SEED:-$seed}" \

@@ -30,7 +30,7 @@ fuzz_one() { # PROGRAM NAME SECONDS
 		REMUS_FUZZ_SEEDS=$out/corpus "$bin" -runs=0 || return 1
 		[ -e "$out/corpus/seed-1" ] || { echo "no seeds: see fuzz_input.h"; return 1; }
 	fi
-	"$bin" -seed="${REMUS_FUZZ_SEED:-1}" -max_total_time="$3" -timeout=30 -rss_limit_mb=2048 \
+	"$bin" -seed="${REMUS_FUZZ_SEED:-$CHECK_SEED}" -max_total_time="$3" -timeout=30 -rss_limit_mb=2048 \
 		-print_final_stats=1 -artifact_prefix="$out/found/" \
 		"$out/corpus" || rc=1 # libFuzzer's own status of a finding is 77, our skip
 	for f in "$out/found"/*; do

@@ -5,10 +5,9 @@
 # runs: beside
 
 # Other parts have these.
-others=(--except 'w_*' --except 't_*' --except 'qdevice_*' --except 'fence_*' --except host_crash
+others=(--except 'w_*' --except 't_*' --except 'qdevice_*' --except 'fence_*' --except host_crash --except adopt
 	--except 'systemd*' --except 'debian*' --except five_nodes --except many_guests)
 for name in "${LAST_COPY_CASES[@]}"; do
 	others+=(--except "$name")
 done
-[ -n "$CHECK_LONG" ] || others+=(--except adopt) # the parts domains and debian-12 adopt a domain
 t_reference t_lab cluster ${CHECK_LONG:+--all} "${others[@]}" --except 'upgrade*'
