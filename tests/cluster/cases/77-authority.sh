@@ -81,7 +81,7 @@ case_a_degraded_maintenance() {
 
 # one monitor of the primary times out: the guest is not suspended (adopted)
 case_a_slow_monitor() {
-	local late='Result of monitor operation for vm1 .*Timed Out' before pid
+	local late='Result of monitor operation for vm1 .*Timed [Oo]ut' before pid
 	watch_start
 	pid=$(vm1_remusd "$FIRST") before=$(syslog_count "$FIRST" "$late")
 	# shellcheck disable=SC2016 # for the agent
