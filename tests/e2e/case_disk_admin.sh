@@ -54,7 +54,14 @@ backup_on() {
 	host_back "$B"
 	must "$P" protect "$VM"
 }
-all_off() { pair_stop "$P" "$B"; }
+# restore and source tell the other node through its remus-node.
+all_off() {
+	local h
+	pair_stop "$P" "$B"
+	for h in alpha beta; do
+		host_alive "$h" remus-node || node_service "$h"
+	done
+}
 all_on() {
 	remusd_begin alpha
 	remusd_begin beta
