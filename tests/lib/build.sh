@@ -27,6 +27,8 @@ RELEASE_0_2=3fa9750c
 RELEASE_0_3=f7e1e8ad
 # Version 0.4.0:
 LAST_RELEASE=a791d072
+# Version 0.5.0.  Its answers and files are not recorded, so it is not in RELEASES.
+RELEASE_0_5=e61bde9b
 # shellcheck disable=SC2034 # for those who source this
 RELEASES=("$FIRST_RELEASE" "$RELEASE" "$RELEASE_0_2" "$RELEASE_0_3" "$LAST_RELEASE")
 # These also have archives, alerts and a record of the agent.
@@ -173,7 +175,7 @@ release_git() {
 release_build() {
 	local cache tmp lock commit extras=${RELEASE_EXTRAS:-without} level=${RELEASE_OPTIMIZATION:--O2}
 	commit=${1:-$RELEASE}
-	[[ $commit != @($RELEASE_0_2|$RELEASE_0_3|$LAST_RELEASE) ]] || extras=with
+	[[ $commit != @($RELEASE_0_2|$RELEASE_0_3|$LAST_RELEASE|$RELEASE_0_5) ]] || extras=with
 	commit=$(release_git rev-parse -q --verify "$commit^{commit}" 2>/dev/null) ||
 		skip "git's history here has no version ${1:-$RELEASE}"
 	cache=$(cache_dir)

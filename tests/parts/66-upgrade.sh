@@ -18,11 +18,13 @@ t_run "the archives and alert recipients of each release" "$SRC/tests/nodes/prom
 for commit in "${RELEASES_WITH_ARCHIVES[@]}"; do
 	t_run "the record of the agent of $commit" env RELEASE_COMMIT="$commit" "$SRC/tests/agents/record_stored.sh"
 done
-t_run "both ways, with the last release" "$SRC/tests/upgrade" --release "$LAST_RELEASE"
-t_run "witnesses and nodes of the last release" "$SRC/tests/pair/witnesses_with_release.sh"
+t_run "both ways, with 0.5.0" "$SRC/tests/upgrade" --release "$RELEASE_0_5"
+t_run "witnesses and nodes of 0.5.0" env RELEASE_COMMIT="$RELEASE_0_5" "$SRC/tests/pair/witnesses_with_release.sh"
+t_run "both ways, with 0.4.0" "$SRC/tests/upgrade" --release "$LAST_RELEASE"
+t_run "witnesses and nodes of 0.4.0" "$SRC/tests/pair/witnesses_with_release.sh"
 [ -n "$CHECK_LONG" ] || exit 0
 
-t_run "rollbacks with the last release" "$SRC/tests/store/rollback_with_release.sh"
+t_run "rollbacks with 0.4.0" "$SRC/tests/store/rollback_with_release.sh"
 t_run "both ways, with 0.3.0" "$SRC/tests/upgrade" --release "$RELEASE_0_3"
 t_run "both ways, with 0.2.0" "$SRC/tests/upgrade" --release "$RELEASE_0_2"
 t_run "witnesses and nodes of 0.2.0" env RELEASE_COMMIT="$RELEASE_0_2" "$SRC/tests/pair/witnesses_with_release.sh"

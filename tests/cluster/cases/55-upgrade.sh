@@ -65,8 +65,8 @@ runs_this_version() { # NODE
 		"$PRODUCT_ROOT/usr/sbin/remusd"
 }
 
-# Node by node: one is emptied before, the other's guest runs on under its feet (fresh)
-case_upgrade() { upgrade_from "$LAST_RELEASE"; }
+# From 0.5.0, node by node: one is emptied before, the other's guest runs on under its feet (fresh)
+case_upgrade() { upgrade_from "$RELEASE_0_5"; }
 
 # The same from 0.1.0 (fresh)
 case_upgrade_old() { upgrade_from; }
@@ -102,7 +102,7 @@ case_upgrade_and_back() { upgrade_and_back "$RELEASE_0_2"; }
 # The same with the agent of 0.3.0, which has marker files (fresh)
 case_upgrade_markers() { upgrade_and_back "$RELEASE_0_3"; }
 
-# The same with the last release, whose agent has a record (fresh)
+# The same with 0.4.0, whose agent has a record (fresh)
 case_upgrade_record() { upgrade_and_back "$LAST_RELEASE"; }
 
 upgrade_and_back() { # COMMIT
