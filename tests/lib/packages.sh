@@ -104,10 +104,12 @@ packages_install() {
 	return "$rc"
 }
 
-# Labs beside each other may want some at the same moment.
+# Labs beside each other may want some at the same moment.  The end of a slice waits for a while,
+# rather than leave dpkg half done and policy-rc.d in place.
 packages_one_by_one() (
 	exec {lock}>/run/lock/remus-packages
 	flock "$lock"
+	trap '' TERM
 	# shellcheck disable=SC2086 # a list of words
 	missing=$(packages_missing $1)
 	# shellcheck disable=SC2086

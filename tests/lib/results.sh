@@ -54,7 +54,7 @@ results_show() {
 	passed=$(results_count pass)
 	failed=$(results_count fail)
 	skipped=$(results_count skip)
-	[ ! -d "${REMUS_LOGS:-}" ] || echo "the logs of what failed are in $REMUS_LOGS"
+	[[ $failed -eq 0 || ! -d ${REMUS_LOGS:-} ]] || echo "the logs of what failed are in $REMUS_LOGS"
 	printf 'in %d s\n' "$SECONDS"
 	printf '%d passed, %d failed' "$passed" "$failed"
 	[ "$skipped" -eq 0 ] || printf ', %d skipped' "$skipped"

@@ -5,7 +5,8 @@
 #
 #   schedule FILE...   all of them; each counts in $RESULTS, by parts.sh
 #   SCHEDULE_ENDS      a value of $SECONDS at which it stops.  What has passed or failed by then
-#                      counts, and nothing after that.
+#                      counts, and nothing after that.  An idle part then takes a lab's place in its
+#                      turn, for beside all labs it would get no time.
 #   schedule_order SEED FILE...   prints them in that seed's order, a line each
 #
 # A line in the head of a part says what it bears:
@@ -185,16 +186,17 @@ schedule() {
 	on_exit parts_end
 	PARTS_IDLE=() IDLE_MAY_RUN=
 	for file; do
-		[ "$(part_kind "$file")" != idle ] || PARTS_IDLE+=("$file")
+		[[ $(part_kind "$file") != idle || -n ${SCHEDULE_ENDS:-} ]] || PARTS_IDLE+=("$file")
 	done
 	[ ${#PARTS_IDLE[@]} -eq $# ] || IDLE_MAY_RUN=1
 	for file; do
 		kind=$(part_kind "$file")
-		if [ "$kind" = idle ]; then
+		if [[ $kind == idle && -z ${SCHEDULE_ENDS:-} ]]; then
 			continue
-		elif [ "$kind" = beside ] && [ -z "$only_one" ]; then
+		elif [[ -n $kind && -z $only_one ]]; then
 			parts_await_labs $((LABS_AT_ONCE - 1))
-			part_begin "$file" beside held
+			part_begin "$file" "$kind" held
+			PART_KIND[$(part_name "$file")]=beside
 		else
 			schedule_alone "$file"
 		fi

@@ -206,6 +206,12 @@ schedule_is_over() { grep -q "make: bad" "$RESULTS" && [ -s "$MARKS/lab" ]; }
 	complain "counted: $(cat "$RESULTS")"
 pid_ended "$(cat "$MARKS/lab")" || complain "a lab outlives its slice"
 . "$here/schedule.sh"
+begin
+part 1-idle idle <<<'t_run first true'
+part 2-lab beside <<<'t_run second true'
+LABS_AT_ONCE=1 SCHEDULE_ENDS=600 run_all || complain "a slice with an idle part fails"
+[ "$(grep -oE '(idle|lab) (took|has begun)' "$CHECK_DIR/shown" | xargs)" = \
+	"idle has begun idle took lab has begun lab took" ] || complain "an idle part takes no lab's place"
 : >"$RESULTS"
 ! SCHEDULE_ENDS=0 run_all || complain "a slice without a test passes"
 [ ! -s "$RESULTS" ] || complain "a part begins after the slice's end"
