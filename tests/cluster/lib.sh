@@ -278,6 +278,7 @@ cluster_wire() {
 		node_place "$n"
 	done
 	HOST_DIRS='' host_start client - "$CLIENT_IP"
+	disown "${HOST_UNSHARE[client]}" # or bash reports its end as the last line of some case's log
 	cluster_hub off
 }
 

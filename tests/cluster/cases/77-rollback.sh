@@ -4,12 +4,20 @@
 #
 # A host returns to a snapshot that was taken while it ran.  The stage is that of 77-authority.sh.
 
-host_snapshot() { # NODE
-	say "a snapshot of $1"
+disk_times() { find "$(host_dir "$1" lib)"/vm1.{img,disks} -printf '%p %T@\n'; } # NODE
+
+# A volume's snapshot is of one moment.  An image that is newer or older than its store's record would
+# rightly count as changed by another program.
+copied_at_one_moment() { # NODE
+	local before
+	before=$(disk_times "$1")
 	rm -rf "$LAB_DIR/snapshot"
 	mkdir "$LAB_DIR/snapshot"
-	cp -a --sparse=always "$(host_dir "$1" lib)" "$LAB_DIR/snapshot/lib"
+	cp -a --sparse=always "$(host_dir "$1" lib)" "$LAB_DIR/snapshot/lib" &&
+		[ "$(disk_times "$1")" = "$before" ]
 }
+
+host_snapshot() { wait_for 60 "a snapshot of $1" copied_at_one_moment "$1"; } # NODE
 
 # In place and with the former times, since a volume's snapshot keeps both inodes and mtimes.
 host_roll_back() { # NODE

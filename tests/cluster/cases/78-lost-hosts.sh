@@ -96,7 +96,7 @@ case_a_pair_race() {
 	fi
 	power_release "$P" || :
 	wait_for 60 "the end of $P" not host_running "$P"
-	power_fail "$B" off
+	# The device goes on failing for $B: it may still have an order from $P in its queue.
 	if [ -z "$wrote" ]; then
 		wait_for 120 "a boot from disks that lack no visible write" fake_runs_on "$B"
 	elif wait_until 60 fake_runs_on "$B"; then
