@@ -25,7 +25,8 @@ task_libvirt() {
 	has "'pcs resource enable web'" <<<"$said"
 	! said=$(virsh_on alpha shutdown web 2>&1) || die "virsh shutdown was not refused"
 	has "'pcs resource disable web'" <<<"$said"
-	virsh_on alpha destroy web
+	# libvirt 9.0 reports success, and 11.3 the failure: remus-libvirt(7).
+	said=$(virsh_on alpha destroy web 2>&1) || has "Failed to terminate" <<<"$said"
 	view_shown alpha web
 	on alpha pcs resource move web-clone beta --promoted
 	runs_on beta
