@@ -139,7 +139,7 @@ trixie_exec() {
 		pivot_root . mnt
 		umount -l mnt
 		cd "$dir"
-		exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root \
+		exec env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root \
 			LANG=C.UTF-8 "$@"' "$TRIXIE_ROOT" "$TRIXIE_SHARE" "$compiler" "$@"
 }
 
