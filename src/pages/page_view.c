@@ -56,16 +56,20 @@ static bool find_mapping(uintptr_t at, struct mapped *out, int *error)
 	return found;
 }
 
-/* Only files of a tmpfs or hugetlbfs have seals, and no file system is asked for them
- * (memfd_get_seals() in Linux's mm/memfd.c). */
-static bool is_in_memory(int fd)
+/* fstat() of another thread's file would wait while its server hangs.  With AT_STATX_DONT_SYNC
+ * the kernel answers from its cache: statx(2), and nfs_getattr() in Linux's fs/nfs/inode.c. */
+static bool is_mapped_file(int fd, const struct mapped *m)
 {
-	return fcntl(fd, F_GET_SEALS) >= 0;
+	struct statx st;
+
+	return statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_TYPE | STATX_INO, &st) == 0 &&
+	       S_ISREG(st.stx_mode) && makedev(st.stx_dev_major, st.stx_dev_minor) == m->dev &&
+	       st.stx_ino == m->ino;
 }
 
 /* A descriptor of our own for that file; -1: we have none to copy.  (On btrfs maps
- * shows another device than fstat(): then there is none, either.) */
-static int find_fd(const struct mapped *m, bool in_memory, int *error)
+ * shows another device than statx(): then there is none, either.) */
+static int find_fd(const struct mapped *m, int *error)
 {
 	DIR *d = opendir("/proc/self/fd");
 	const struct dirent *e;
@@ -74,17 +78,17 @@ static int find_fd(const struct mapped *m, bool in_memory, int *error)
 	/* At the list's end errno is unchanged: readdir(3). */
 	while (d != NULL && fd < 0 && (errno = 0, e = readdir(d)) != NULL) {
 		int have = atoi(e->d_name);
-		struct stat st;
 
-		if (e->d_name[0] == '.' || (in_memory && !is_in_memory(have)))
+		if (e->d_name[0] == '.')
 			continue;
-		if (fstat(have, &st) == 0 && S_ISREG(st.st_mode) && st.st_dev == m->dev &&
-		    st.st_ino == m->ino)
+		if (is_mapped_file(have, m))
 			fd = fcntl(have, F_DUPFD_CLOEXEC, 3);
 		if (errno != 0 && errno != EBADF) /* another thread may have closed it */
 			*error = -errno;
 	}
-	if (fd < 0 && *error == 0)
+	if (fd >= 0)
+		*error = 0; /* it was that of another file */
+	else if (*error == 0)
 		*error = -errno;
 	if (d != NULL)
 		closedir(d);
@@ -101,11 +105,7 @@ void page_view_open(struct page_view *v, const uint8_t *ram)
 	v->error = v->buf == NULL ? -ENOMEM : 0;
 	if (v->buf == NULL || !find_mapping((uintptr_t)ram, &m, &v->error))
 		return;
-	/* fstat() of another file would wait while that one's file system hangs.  So the others are
-	 * asked only where ram_dir is on a disk. */
-	v->fd = find_fd(&m, true, &v->error);
-	if (v->fd < 0 && v->error == 0)
-		v->fd = find_fd(&m, false, &v->error);
+	v->fd = find_fd(&m, &v->error);
 	v->offset = m.offset;
 }
 

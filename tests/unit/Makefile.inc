@@ -426,7 +426,7 @@ tests_unit_pages_test_page_pack_SOURCES = tests/unit/pages/test_page_pack.c \
 tests_unit_pages_test_page_pack_LDADD = $(UNIT_LIBS)
 
 tests_unit_pages_test_page_range_SOURCES = tests/unit/pages/test_page_range.c
-tests_unit_pages_test_page_range_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fstat,--wrap=fstat64
+tests_unit_pages_test_page_range_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fstat,--wrap=fstat64,--wrap=statx
 tests_unit_pages_test_page_range_LDADD = $(UNIT_LIBS)
 
 tests_unit_pages_test_page_record_SOURCES = tests/unit/pages/test_page_record.c \

@@ -144,6 +144,15 @@ int __wrap_fstat64(int fd, struct stat *st)
 	return __wrap_fstat(fd, st);
 }
 
+int __real_statx(int fd, const char *path, int flags, unsigned int mask, struct statx *st);
+int __wrap_statx(int fd, const char *path, int flags, unsigned int mask, struct statx *st);
+
+int __wrap_statx(int fd, const char *path, int flags, unsigned int mask, struct statx *st)
+{
+	watched_stats += fd == watched_fd && (flags & AT_STATX_DONT_SYNC) == 0;
+	return __real_statx(fd, path, flags, mask, st);
+}
+
 /* The other file is on no tmpfs, and has the lower descriptor. */
 static void other_file_systems_are_not_asked(void **state)
 {
@@ -159,10 +168,10 @@ static void other_file_systems_are_not_asked(void **state)
 	assert_true(v.fd >= 0);
 	assert_int_equal(watched_stats, 0);
 	page_view_close(&v);
-	/* As for a ram_dir on a disk: no file in memory is the mapped one. */
+	/* Nor when all descriptors have to be looked at. */
 	close(fd);
 	page_view_open(&v, ram);
-	assert_int_equal(watched_stats, 1);
+	assert_int_equal(watched_stats, 0);
 	page_view_close(&v);
 	munmap(ram, NPAGES * REMUS_PAGE_SIZE);
 	close(watched_fd);
