@@ -316,6 +316,8 @@ tests_unit_guest_test_driver_ops_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_driver_qemu_SOURCES = tests/unit/guest/test_driver_qemu.c \
 	tests/unit/guest/heard_guest.h
 tests_unit_guest_test_driver_qemu_LDADD = $(UNIT_LIBS)
+tests_unit_guest_test_driver_qemu_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=qmp_send,--wrap=malloc \
+	-Wl,--wrap=qemu_recover_look
 
 tests_unit_guest_test_driver_slow_SOURCES = tests/unit/guest/test_driver_slow.c \
 	tests/unit/guest/heard_guest.h

@@ -327,34 +327,39 @@ static const char *qemu_tracker_reason(struct driver *d)
 /* ---- what goes with each state ---- */
 
 /* That of the state which it goes on from, or else this host's. */
-static void keep_firmware(struct driver *d)
+static int keep_firmware(struct driver *d)
 {
 	const uint8_t *packed;
 	size_t n;
 
 	if (d->standby.wanted == NULL ||
 	    !qemu_firmware_get(d->standby.wanted, d->standby.wanted_bytes, &packed, &n)) {
-		if (d->standby.firmware != NULL)
-			qemu_firmware_pack(d->standby.firmware, d->standby.firmware_bytes,
-					   &d->guest.firmware, &d->guest.firmware_bytes);
-		return;
+		if (d->standby.firmware == NULL)
+			return 0;
+		return qemu_firmware_pack(d->standby.firmware, d->standby.firmware_bytes,
+					  &d->guest.firmware, &d->guest.firmware_bytes);
 	}
 	d->guest.firmware = malloc(n);
 	if (d->guest.firmware == NULL)
-		return;
+		return -ENOMEM;
 	memcpy(d->guest.firmware, packed, n);
 	d->guest.firmware_bytes = n;
+	return 0;
 }
 
-void qemu_make_tail(struct driver *d)
+bool qemu_make_tail(struct driver *d)
 {
 	free(d->guest.firmware); /* of an attempt that has failed */
 	d->guest.firmware = NULL;
 	d->guest.firmware_bytes = 0;
-	keep_firmware(d);
+	if (keep_firmware(d) < 0) {
+		qemu_give_up(d, "out of memory for a copy of the guest's firmware");
+		return false;
+	}
 	strcpy(d->guest.tail.machine, d->guest.machine);
 	strcpy(d->guest.tail.emulator, d->host.program.emulator);
 	d->guest.tail.self_contained = d->guest.self_contained && qemu_images_qcow2(d->cfg);
+	return true;
 }
 
 /* ---- the guest's clock ---- */

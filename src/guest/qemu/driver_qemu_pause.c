@@ -416,8 +416,8 @@ void qemu_pause_resumed(void *ctx, int rc, __attribute__((unused))
 	qemu_unmap_resumed(d);
 	if (!d->qemu.direct.now) /* else they still are */
 		qemu_pause_arm(d);
-	if (d->qemu.sleep.wake_wanted)
-		qemu_wake(d);
+	if (d->qemu.sleep.wake_wanted) /* after an error, the next pause's end tries again */
+		d->qemu.sleep.wake_wanted = qemu_wake(d) < 0;
 	if (d->qemu.reset_wanted && qemu_reset(d) < 0)
 		d->ev->was_reset(d->ctx, -EIO, "QEMU cannot be reached");
 	qemu_hotplug_go_on(d);

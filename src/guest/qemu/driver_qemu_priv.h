@@ -313,8 +313,8 @@ void qemu_on_ended(void *ctx, const char *how);
 int qemu_command(struct driver *d, const char *name, json_t *args,
 		 qmp_answer_fn fn, uint32_t timeout_ms);
 /* The guest is about to run: this goes behind each of its states.  Before
- * qemu_standby_free(). */
-void qemu_make_tail(struct driver *d);
+ * qemu_standby_free().  False: this attempt to run it is given up. */
+[[nodiscard]] bool qemu_make_tail(struct driver *d);
 /* The emulator's memory, as trackers want it described. */
 void qemu_target(const struct driver *d, struct tracker_target *out);
 int qemu_attach_tracker(struct driver *d, char *err, size_t err_bytes);

@@ -92,9 +92,9 @@ static void on_stopped_long(void *data)
 {
 	struct driver *d = data;
 
-	if (has_stood(d))
-		qemu_command(d, "query-status", NULL, on_status, COMMAND_MS);
-	else if (d->qemu.stopped_ns != 0) /* for another fault */
+	if (has_stood(d) && qemu_command(d, "query-status", NULL, on_status, COMMAND_MS) == 0)
+		return;
+	if (d->qemu.stopped_ns != 0) /* for another fault, or the question was not sent */
 		look_later(d);
 }
 

@@ -50,15 +50,18 @@ static void open_port(struct driver *d)
 	const char *at = d->cfg->display, *colon;
 	char host[64], port[16];
 	bool six;
+	int rc;
 
 	six = at[0] == '[';
 	colon = strrchr(at, ':');
 	snprintf(host, sizeof(host), "%.*s", (int)(colon - at) - 2 * six, at + six);
 	snprintf(port, sizeof(port), "%d", VM_VNC_PORT + atoi(colon + 1));
-	qemu_command(d, "display-update",
-		     json_pack("{s:s, s:[{s:s, s:s, s:s}]}", "type", "vnc", "addresses", "type",
-			       "inet", "host", host, "port", port),
-		     on_listening, COMMAND_MS);
+	rc = qemu_command(d, "display-update",
+			  json_pack("{s:s, s:[{s:s, s:s, s:s}]}", "type", "vnc", "addresses", "type",
+				    "inet", "host", host, "port", port),
+			  on_listening, COMMAND_MS);
+	if (rc < 0)
+		on_listening(d, rc, NULL, strerror(-rc));
 }
 
 /* ---- the password ---- */

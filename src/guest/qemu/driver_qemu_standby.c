@@ -515,7 +515,8 @@ static void let_go(struct driver *d)
 		return;
 	}
 	d->guest.self_contained = !qemu_images_any(&d->qemu.images, QEMU_IMAGE_LINKED);
-	qemu_make_tail(d);
+	if (!qemu_make_tail(d))
+		return;
 	qemu_note_guest(d);
 	if (d->standby.arrives && arrival_claim(d->cfg, ARRIVAL_REMUSD) < 0) {
 		qemu_give_up(d, "the guest stays with libvirt");

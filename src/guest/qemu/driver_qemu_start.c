@@ -64,7 +64,8 @@ static void emulator_ready(struct driver *d)
 	if (d->standby.arrives) {
 		qemu_arrive(d);
 	} else if (boot) {
-		qemu_make_tail(d);
+		if (!qemu_make_tail(d))
+			return;
 		qemu_note_guest(d);
 		qemu_must_command(d, "cont", NULL, on_booted);
 	} else if (d->state == QEMU_RESTARTING) {

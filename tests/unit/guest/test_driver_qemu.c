@@ -33,6 +33,8 @@
 #include "heard_guest.h"
 #include "qemu_cmdline.h"
 #include "qemu_firmware.h"
+#include "qemu_stream.h"
+#include "qmp.h"
 #include "util.h"
 
 #define RAM_BYTES ((uint64_t)64 << 20)
@@ -905,6 +907,120 @@ static void test_guest_powers_off_at_a_pause(__attribute__((unused)) void **stat
 	destroy(&g);
 }
 
+/* ---- what fails once on our side ---- */
+
+static const char *refused; /* the next command of this name cannot be queued */
+static int refusals, sent_after;
+static size_t failing_bytes; /* nor can so many be allocated, once */
+
+typeof(qmp_send) __real_qmp_send, __wrap_qmp_send;
+typeof(malloc) __real_malloc, __wrap_malloc;
+
+int __wrap_qmp_send(struct qmp *q, const struct qmp_command *cmd, size_t n)
+{
+	if (refused == NULL || strcmp(cmd->name, refused) != 0)
+		return __real_qmp_send(q, cmd, n);
+	if (refusals++ > 0) {
+		sent_after++;
+		refused = NULL;
+		return __real_qmp_send(q, cmd, n);
+	}
+	json_decref(cmd->args);
+	return -EBUSY;
+}
+
+void *__wrap_malloc(size_t bytes)
+{
+	if (bytes != failing_bytes || bytes == 0)
+		return __real_malloc(bytes);
+	failing_bytes = 0;
+	return NULL;
+}
+
+static void refuse_once(const char *command)
+{
+	refused = command;
+	refusals = sent_after = 0;
+}
+
+static void test_display_is_asked_for_again(void **)
+{
+	struct guest g;
+
+	create(&g, "vm");
+	g.cfg.display = (char *)"192.0.2.1:0"; /* not of this host: no port is opened */
+	refuse_once("display-update");
+	boot(&g, NULL);
+	wait_for(&sent_after, 1);
+	destroy(&g);
+}
+
+static void test_wake_in_a_pause_is_sent_again(void **)
+{
+	struct guest g;
+
+	create(&g, "vm");
+	boot(&g, NULL);
+	track(&g);
+	refuse_once("system_wakeup");
+	suspend(&g);
+	assert_int_equal(ops->wake(g.d), 0);
+	resume(&g);
+	assert_int_equal(refusals, 1);
+	suspend(&g);
+	resume(&g);
+	assert_int_equal(sent_after, 1);
+	destroy(&g);
+}
+
+/* The driver's part of a STOP under recovery, without the monitor that looks at the guest. */
+void qemu_recover_stopped(struct driver *d, bool stopped);
+void __wrap_qemu_recover_look(void *, uint64_t);
+void __wrap_qemu_recover_look(void *, uint64_t)
+{
+}
+
+static void test_guest_that_stands_is_asked_again(void **)
+{
+	struct guest g;
+
+	create(&g, "vm");
+	boot(&g, NULL);
+	refuse_once("query-status");
+	qemu_recover_stopped(g.d, true);
+	wait_for(&sent_after, 1);
+	destroy(&g);
+}
+
+/* The takeover is tried again: with its next host's firmware the guest could not reboot. */
+static void test_no_takeover_without_the_firmware(void **)
+{
+	struct guest a, b;
+	const uint8_t *packed;
+	char err[512] = "";
+	size_t n;
+
+	create(&a, "a");
+	create(&b, "b");
+	boot(&a, NULL);
+	make_standby(&b, NULL);
+	track(&a);
+	replicate(&a, &b);
+	ops->committed(b.d, &a.dirty, a.state, a.state_bytes);
+	assert_true(qemu_firmware_get(a.state, a.state_bytes, &packed, &n));
+	assert_int_equal(ops->activate(b.d, a.state, a.state_bytes, err, sizeof(err)), 0);
+	failing_bytes = n;
+	wait_for(&b.running, 1);
+	assert_int_equal(failing_bytes, 0);
+	assert_int_equal(b.rc, 0);
+	track(&b);
+	wait_count(&b, at(&b, COUNT));
+	suspend(&b);
+	assert_true(qemu_firmware_get(b.state, b.state_bytes, &packed, &n));
+	destroy(&a);
+	destroy(&b);
+}
+
 static void test_qemu_dies(__attribute__((unused)) void **state)
 {
 	struct guest g;
@@ -1307,6 +1423,10 @@ int main(void)
 		cmocka_unit_test(test_a_direct_pause_needs_no_command),
 		cmocka_unit_test(test_guest_outlives_its_channel),
 		cmocka_unit_test(test_guest_outlives_a_failed_save),
+		cmocka_unit_test(test_display_is_asked_for_again),
+		cmocka_unit_test(test_wake_in_a_pause_is_sent_again),
+		cmocka_unit_test(test_guest_that_stands_is_asked_again),
+		cmocka_unit_test(test_no_takeover_without_the_firmware),
 		cmocka_unit_test(test_qemu_dies),
 		cmocka_unit_test(test_kill_at_any_time),
 		cmocka_unit_test(test_what_is_wrong_is_named),
