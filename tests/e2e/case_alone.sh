@@ -4,6 +4,7 @@
 # The backup dies: output waits until somebody says `alone --peer-is-dead`.
 # A backup that comes back with an epoch that was overtaken so must not be
 # activated, is synced again, and protects under the next generation.
+export WITNESSED= # the administrator decides here
 export VM_LOAD=500,16
 pair_up
 client_begin

@@ -6,6 +6,7 @@
 # talk.  No register but theirs could have refused; what can be done is to see
 # it when they meet: neither gives in, neither talks the other into anything,
 # both say it, and it ends when one of them is stopped, or dies.
+export WITNESSED= # the administrator decides here
 both_alone() {
 	link_cut alpha repl
 	link_soon alpha false

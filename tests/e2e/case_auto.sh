@@ -20,7 +20,6 @@ wait_until 60 get_is alpha .codec fast || die "still tight on a wide link"
 client_goes_on
 [ "$(get alpha .resyncs)" -eq 0 ] || die "the link broke"
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 client_end

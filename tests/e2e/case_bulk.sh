@@ -38,8 +38,7 @@ goes_on alpha
 must alpha move "$VM" --wait
 protected_soon beta
 goes_on beta
-host_kill beta
-must alpha activate "$VM" --peer-is-dead
+loses_host beta
 goes_on alpha
 touch "$E2E_TMP/enough"
 wait_until 60 stream_ended || die "the sender does not end"

@@ -59,8 +59,7 @@ pair_up "machine = pc" "disk = /var/lib/remus/ide.img bus=ide" \
 client_begin
 wait_until 60 all_above beta 5 || die "the backup's disks do not fill:" \
 	"$(host_exec alpha grep -a '^guest:' "/run/$VM.console")"
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 had=$(rounds beta ide)
 wait_until 60 all_above beta $((had + 5)) || die "the guest does not write to all disks any more"

@@ -6,6 +6,7 @@
 # The guest's wall clock, read by a client: it is within 50 ms after CLOCK_SECONDS (600) of
 # protection at 25 ms and as long again with auto, and within 250 ms one second after a takeover.
 # The sleeps are the time that it must not lose.  CASE_SECONDS has to allow for them.
+export WITNESSED= # the takeover is to come a second late
 export CLIENT_ASKS_S=30
 CLOCK_SECONDS=${CLOCK_SECONDS:-600}
 

@@ -13,8 +13,7 @@ pair_up "cpus = ${VM_CPUS:-1}"
 clock_begin
 client_begin
 client_goes_on
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 clock_kept
 client_end

@@ -25,8 +25,7 @@ for h in alpha:snapshot beta:; do
 done
 client_goes_on
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 client_end
 

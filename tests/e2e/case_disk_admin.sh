@@ -6,6 +6,7 @@
 # every write that it should, and is protected again; then it is taken over, and the volumes are
 # compared.  For more than a look:
 # CASE_SECONDS=1500 ROUNDS=50 SEED=$RANDOM tests/e2e/run disk_admin
+export WITNESSED= # the administrator decides here
 # shellcheck source=tests/e2e/disk.sh
 . "$TESTS_DIR/e2e/disk.sh"
 
@@ -180,7 +181,7 @@ primary_drives_swapped() {
 DEEDS=(backup_gets_new_drive backup_drives_swapped backup_scribbled_on restored
 	primary_gets_new_drive backup_is_blanked backup_overwritten repaired primary_drives_swapped)
 
-PAIR_PREPARE=volumes pair_up "link_timeout = 5s" "verify_rate = unlimited"
+PAIR_PREPARE=volumes pair_up "verify_rate = unlimited"
 work
 for ((round = 1; round <= ${ROUNDS:-4}; round++)); do
 	deed=${DEEDS[round - 1]:-}

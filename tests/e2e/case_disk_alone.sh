@@ -11,16 +11,13 @@ client_begin --answers "$(answers_of e2e)"
 client_goes_on
 
 link_cut beta repl
-link_soon alpha false
-must alpha alone "$VM" --peer-is-dead
 soon alpha .state alone
 client_goes_on
 
 link_heal beta repl
 protected_soon alpha
 client_goes_on
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 client_end
 

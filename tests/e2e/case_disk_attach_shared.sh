@@ -3,6 +3,7 @@
 # when: asked
 #
 # A shared disk is attached once the nodes have proved that they see the same one.
+export WITNESSED= # adopt gives shared disks none
 export VM_DISK_SHARED=yes
 # shellcheck source=tests/e2e/disk_attach.sh
 . "$TESTS_DIR/e2e/disk_attach.sh"

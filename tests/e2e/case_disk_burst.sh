@@ -50,8 +50,7 @@ wait_until 30 is_slowed || die "the link keeps pace"
 must alpha checkpoint "$VM"
 store_is_bounded alpha
 store_is_bounded beta
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 writer_goes_on one
 writer_dies one
 all_there one

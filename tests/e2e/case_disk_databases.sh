@@ -7,6 +7,7 @@
 # and one failure after another, as in disk_random: no row is missing that was committed, and
 # both databases and both file systems are in order.
 # CASE_SECONDS=3000 ROUNDS=50 SEED=$RANDOM tests/e2e/run disk_databases
+export WITNESSED= # the administrator decides in random.sh
 # shellcheck source=tests/e2e/disk.sh
 . "$TESTS_DIR/e2e/disk.sh"
 export VM_DISK='' VM_MEMORY=512M

@@ -58,7 +58,6 @@ empty alpha
 soon alpha .disks good 20
 client_goes_on
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 client_end

@@ -6,7 +6,7 @@
 # shellcheck source=tests/e2e/drivers.sh
 . "$TESTS_DIR/e2e/drivers.sh"
 export VM_DISK=64M
-[ -n "${VM_DISK_SHARED:-}" ] || export WITNESSED=1
+[ -z "${VM_DISK_SHARED:-}" ] || export WITNESSED= # adopt gives shared disks none
 
 # Any limit, for a busy machine may be slower than the link.
 is_slowed() { [[ $(vm_get alpha .disks_limit) == @(link|backup|disk|cpu) ]]; }

@@ -92,8 +92,7 @@ refused alpha 1 "$LINKED" remusctl keep "$VM"
 client_goes_on
 protected_soon alpha
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 opened_nothing beta
 client_end

@@ -6,6 +6,7 @@
 # acknowledged.  For more than a look:
 # CASE_SECONDS=1200 ROUNDS=50 SEED=$RANDOM tests/e2e/run disk_random
 # and with VM_DISK_SHARED=yes before it.
+export WITNESSED= # the administrator decides in random.sh
 # shellcheck source=tests/e2e/disk.sh
 . "$TESTS_DIR/e2e/disk.sh"
 # shellcheck source=tests/e2e/random.sh

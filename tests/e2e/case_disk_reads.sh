@@ -6,7 +6,7 @@
 # slower under that load, and reads at full speed once the backup is gone.
 # shellcheck source=tests/lib/firmware.sh
 . "$TESTS_DIR/lib/firmware.sh"
-export WITNESSED=1 VM_NIC=mac=$STREAMER_MAC
+export VM_NIC=mac=$STREAMER_MAC
 
 # Any limit, for a busy machine may be slower than the link.
 is_slowed() { [[ $(vm_get alpha .disks_limit) == @(link|backup|cpu) ]]; }

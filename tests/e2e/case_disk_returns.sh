@@ -23,8 +23,7 @@ writer_begin first
 # The backup keeps the first copy in its dirty bitmap until the primary's disk has an epoch.
 little_differs() { [ "$(vm_get beta .disks_differ_bytes)" -lt $((VM_DISK_FILL / 8 << 20)) ]; }
 wait_until 30 little_differs || die "beta: $(vm_get beta .disks_differ_bytes) bytes stay dirty"
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 writer_goes_on first
 
 host_back alpha

@@ -4,6 +4,7 @@
 # Both hosts have the same disk.  A host dies, and comes back; the guest is handed over; then
 # the power of both fails: nothing that was acknowledged is missing, and nothing is written by
 # the host that does not have the guest.
+export WITNESSED= # adopt gives shared disks none
 # shellcheck disable=SC2034 # for vm.sh
 VM_DISK_SHARED=yes
 # shellcheck source=tests/e2e/disk.sh

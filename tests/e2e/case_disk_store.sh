@@ -23,7 +23,7 @@ client_goes_on
 store_dies alpha
 wait_until 10 qemu_gone alpha || die "alpha's guest goes on without its disk"
 fact "alpha: $(get alpha .reason)"
-must beta activate "$VM" --peer-is-dead
+resumes_on beta
 client_goes_on
 client_end
 

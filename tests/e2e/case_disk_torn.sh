@@ -27,8 +27,7 @@ all_there one
 protect_from alpha
 soon beta .disks good
 writer_begin two
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 writer_goes_on two
 writer_dies two
 all_there one two

@@ -47,8 +47,7 @@ fact "repaired: $(get alpha .verify.repaired_bytes) bytes"
 protected_soon alpha
 client_goes_on
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 client_end
 ! grep -aq "$DAMAGE" "$drive" || die "beta's disk still has the damage"

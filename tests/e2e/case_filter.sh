@@ -6,7 +6,7 @@
 # shellcheck source=tests/e2e/nwfilter.sh
 . "$TESTS_DIR/e2e/nwfilter.sh"
 
-VM_NIC="filter=clean-traffic gateway=$CLIENT_IP" pair_up "link_timeout = 10s"
+VM_NIC="filter=clean-traffic gateway=$CLIENT_IP" pair_up
 admits_soon alpha "$VM_IP"
 rules_rest beta
 host_exec beta touch /run/flushed

@@ -20,7 +20,7 @@ lease_for() { # SECONDS
 	host_signal client "dhcp$1" TERM
 }
 
-VM_NIC="filter=clean-traffic,IP=$VM_IP gateway=$CLIENT_IP" pair_up "link_timeout = 10s" \
+VM_NIC="filter=clean-traffic,IP=$VM_IP gateway=$CLIENT_IP" pair_up \
 	"nic = ${VM}t1 bridge=br0 at=00:10.0 filter=clean-traffic,CTRL_IP_LEARNING=dhcp gateway=$CLIENT_IP"
 link=$(host_exec client ip -o addr show to "$CLIENT_IP" | awk '{ print $2 }')
 host_exec client ip addr add $SERVER/24 dev "$link"
@@ -37,8 +37,7 @@ wait_until 60 host_exec alpha test -e "/run/remus/$VM.addresses" || die "the kee
 remusd_begin alpha
 wait_until 60 second_passes $LEASED || die "a crash of remusd has lost the lease"
 protected_soon alpha
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 is_reached_and_cannot_spoof "after a failover"
 second_passes $LEASED || die "the failover has lost the lease"
 ! second_passes 10.77.3.66 || die "another address passes after the failover"

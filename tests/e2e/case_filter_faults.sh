@@ -15,7 +15,8 @@ define_own() { # HOST BODY
 CLEAN="<filterref filter='clean-traffic'/>"
 check_says() { { ctl beta check "$VM" 2>&1 || :; } | has "$1" || die "the check does not say '$1'"; }
 
-VM_NIC="filter=own" vm_lab "link_timeout = 10s"
+VM_NIC="filter=own" vm_lab
+pair_witnesses
 check_says "filter own needs libvirt, which does not respond: start libvirtd"
 libvirt_on_both
 check_says "libvirt has no filter own here"
@@ -103,8 +104,7 @@ protected_soon beta
 must beta move "$VM"
 is_reached_and_cannot_spoof "after the move back"
 protected_soon alpha
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 is_reached_and_cannot_spoof "after a failover"
 
 host_signal beta remusd TERM

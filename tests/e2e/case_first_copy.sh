@@ -29,7 +29,6 @@ fact "longest silence of beta: $(jq '.silence_us / 1000' <<<"$json") ms"
 
 client_begin
 client_goes_on
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 client_end

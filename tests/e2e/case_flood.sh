@@ -20,8 +20,7 @@ in_guest 'for cpu in 1 2; do setsid sh -c "while kill -0 $$; do :; done
 	exec taskset $cpu /flood '"$CLIENT_IP"'" >/dev/null & echo $! >>/tmp/floods; done'
 wait_until 60 socket_is_full || die "the NIC does not stop"
 wait_until 60 get_above alpha .epochs $(($(vm_get alpha .epochs) + 20)) || die "checkpoints stop too"
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 guest_soon 'xargs kill </tmp/floods; echo ended' ended
 for cpu in 1 2; do
 	guest_soon "taskset $cpu ping -c 1 -W 5 $CLIENT_IP >/dev/null && echo sends" sends

@@ -41,7 +41,7 @@ thawed_on() { # HOST WHEN
 guest_agent_files "$OVER"
 image_over
 VM_MEMORY=160M VM_DISK_FILL=2 VM_WORDS=remus.button=deaf pair_up "guest_agent = on" \
-	"link_timeout = 10s" "shutdown_timeout = 200s"
+	"shutdown_timeout = 200s"
 soon alpha '.guest_addresses | join(" ")' "$VM_IP" 60
 ctl alpha status "$VM" | grep -x "  addresses  $VM_IP" || die "no address in the text"
 [[ $(host_exec alpha stat -c %U:%A "/run/remus/$VM.qga") == root:s????-??-? ]] ||
@@ -74,8 +74,7 @@ thawed_on beta "after a move"
 
 stays_frozen beta
 remusd_dies_whole beta
-link_soon alpha false
-must alpha activate "$VM" --peer-is-dead
+resumes_on alpha
 thawed_on alpha "after a takeover"
 remusd_begin beta
 protect_from alpha
@@ -83,8 +82,7 @@ protect_from alpha
 # The guest freezes only after the takeover, and replies to a remusd that has not asked.
 freeze_begins alpha 600
 must alpha checkpoint "$VM"
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 agent_soon beta silent # remusd has closed the channel
 hook go
 thawed_on beta "after a takeover in the middle of the request"

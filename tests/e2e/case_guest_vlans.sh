@@ -39,7 +39,7 @@ drivers_over llc stp garp mrp 8021q
 shell_over
 guest_copy_program "$(command -v ip)" /opt/ip "$OVER"
 image_over
-VM_MEMORY=160M pair_up "link_timeout = 20s" "qemu_binary = $E2E_TMP/qemu"
+VM_MEMORY=160M pair_up "qemu_binary = $E2E_TMP/qemu"
 in_guest "/opt/ip link add v1 link eth0 up type vlan id 30
 	/opt/ip link add v2 link eth0 address $FURTHER_MAC up type vlan id 4094
 	/opt/ip addr add 10.77.6.10/24 dev v1; /opt/ip addr add 10.77.7.10/24 dev v2"
@@ -49,8 +49,7 @@ touch "$E2E_TMP/deaf"
 must alpha move "$VM" --wait
 all_answer "after the switchover"
 
-host_kill beta
-must alpha activate "$VM" --peer-is-dead
+loses_host beta
 all_answer "after the failover"
 host_exec alpha grep -qvz REMUS_RPC= "/proc/$(qemu_pid alpha)/environ" || die "no QEMU at alpha"
 ! host_exec alpha grep -qz REMUS_RPC= "/proc/$(qemu_pid alpha)/environ" || die "the library has helped"

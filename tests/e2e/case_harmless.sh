@@ -4,7 +4,7 @@
 # Harmless commands and signals (harmless.py) hit both nodes of a protected guest that has every kind
 # of helper process.  No process exits, the link never breaks, and the client's connection holds,
 # also through a failover afterwards.  HARMLESS_SEED repeats a run.
-export WITNESSED=1 VM_DISK=32M
+export VM_DISK=32M
 seed=${HARMLESS_SEED:-$RANDOM}
 declare -A firing=()
 

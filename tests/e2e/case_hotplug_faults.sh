@@ -5,6 +5,7 @@
 # the guest has its own mind.  The guest survives, and the same command completes the change.
 # when: asked
 # seconds: 1800
+export WITNESSED= # the case has to know when each takeover begins
 # shellcheck source=tests/e2e/hotplug.sh
 . "$TESTS_DIR/e2e/hotplug.sh"
 

@@ -19,8 +19,7 @@ wait_until 60 blames_interval || die "doctor does not name the interval"
 must beta set "$VM" interval=auto
 ! blames_interval || die "doctor names the interval with auto"
 wait_until 60 client_is_past 200 || die "the client does not go on: $(client_last)"
-host_kill beta
-must alpha activate "$VM" --peer-is-dead
+loses_host beta
 client_goes_on
 client_end
 clock_kept

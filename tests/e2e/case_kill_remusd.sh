@@ -3,6 +3,7 @@
 #
 # kill -9 of the primary's remusd: no frame passes.  After a takeover, the next remusd there
 # discards the preserved guest unseen, and does not boot a second one.
+export WITNESSED= # the administrator decides here
 pair_up
 client_begin
 client_goes_on

@@ -4,6 +4,7 @@
 # The replication cable is cut and heals, and nobody is activated: output waits,
 # then goes on; of memory only what changed is sent again.  Five times, then a
 # long one with a guest that writes much.
+export WITNESSED= # witnesses would let the guest go on alone
 export VM_LOAD=500,16
 pair_up
 client_begin

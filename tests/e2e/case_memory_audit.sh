@@ -42,8 +42,7 @@ if get_is alpha .tracker pagemap; then # Linux 6.7
 	get_is alpha .tracker compare || die "the tracker is $(get alpha .tracker)"
 fi
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 soon beta .state active
 client_goes_on
 client_end

@@ -5,7 +5,7 @@
 # and the backup's bridge is removed and created again.  The client keeps its connection through
 # all of it, and through the failover that follows.
 
-pair_up "link_timeout = 5s"
+pair_up
 client_begin
 
 host_exec alpha ip link del "$VM_TAP"
@@ -19,7 +19,6 @@ host_exec beta sh -c 'ip link add br0 up type bridge && ip link set svc0 master 
 protected_soon alpha
 get_is alpha .resyncs 0 || die "replication was interrupted"
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on 60
 client_end

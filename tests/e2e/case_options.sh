@@ -27,7 +27,6 @@ sleep 2
 fact "10 ms: $((($(get alpha .epochs) - before) / 2)) checkpoints/s," \
 	"ratio $(get alpha .ratio)"
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 client_end

@@ -10,7 +10,7 @@
 MB=12 MBIT=100
 
 outrun_define() {
-	writer_define $((MB + 16)) "$accel" "link_timeout = 10s" "capture = 4M" "compression = fast"
+	writer_define $((MB + 16)) "$accel" "capture = 4M" "compression = fast"
 	link_throttle alpha $MBIT
 }
 
@@ -57,6 +57,5 @@ exec {from}<&- {to}<&-
 must beta activate "$VM"
 
 outruns beta
-host_kill beta
-must alpha activate "$VM" --peer-is-dead
+loses_host beta
 [ "$(writer "$(ram_on alpha)" sum $MB)" = "$sum" ] || die "the guest has lost writes"

@@ -27,7 +27,7 @@ drivers_over llc stp bridge veth garp mrp 8021q e1000
 shell_over
 guest_copy_program "$(command -v ip)" /opt/ip "$OVER"
 image_over
-VM_MEMORY=160M pair_up "link_timeout = 10s" \
+VM_MEMORY=160M pair_up \
 	"nic = ${VM}t1 bridge=br0 model=e1000 at=00:10.0 gateway=$CLIENT_IP"
 snoop_anew alpha
 # Each further address sends one frame, and never again.
@@ -69,8 +69,7 @@ bridge -n "$LAB_SWITCH" link set dev s-beta state 3
 snoop_anew beta
 protected_soon alpha
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 is_known_at beta
 client_goes_on 60
 client_end

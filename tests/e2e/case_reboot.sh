@@ -21,7 +21,6 @@ protected_soon beta
 move beta alpha
 comes_again panic alpha
 protected_soon alpha
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 wait_until 90 vm_answers || die "the guest does not answer at beta"
 comes_again reboot beta

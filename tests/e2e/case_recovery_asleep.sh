@@ -36,8 +36,7 @@ server_dies frees-stack
 get_is alpha '[.generation, .resyncs] | tostring' "$bond" || die "protection was interrupted"
 
 asleep_soon alpha
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 armed_soon beta
 users length-of-nothing
 

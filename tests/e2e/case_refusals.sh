@@ -3,6 +3,7 @@
 #
 # What must be refused, with which exit code and in which one line; and that
 # none of it does a protected guest any harm.
+export WITNESSED= # these are the refusals that an administrator gets who decides alone
 pair_begin
 conf=$(host_dir alpha etc)/$VM.conf
 

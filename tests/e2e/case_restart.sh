@@ -4,6 +4,7 @@
 # remusd is ended and started again on the primary, before it was ever protected,
 # protected and alone, and on the backup: the guest goes on, and its client notices nothing but a pause.  A
 # definition of another machine, which could not run it, costs nothing.
+export WITNESSED= # the administrator decides here
 # shellcheck source=tests/e2e/disk.sh
 . "$TESTS_DIR/e2e/disk.sh"
 

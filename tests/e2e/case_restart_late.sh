@@ -3,6 +3,7 @@
 #
 # The primary's host dies while the backup's remusd is being started again: what that kept
 # is the last copy, and is taken over from as soon as it is there.
+export WITNESSED= # the administrator decides here
 # shellcheck source=tests/e2e/disk.sh
 . "$TESTS_DIR/e2e/disk.sh"
 

@@ -34,7 +34,6 @@ fact "mapped by huge pages: $(huge_kib) KiB"
 wait_until 60 settled alpha || die "the guest's screen shows nothing at alpha"
 ! shot beta || die "a backup has a screen"
 must alpha checkpoint "$VM"
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 wait_until 20 shot beta || die "no screen at beta: $(cat "$LAB_DIR/shot.err")"
 cmp "$LAB_DIR/alpha.ppm" "$LAB_DIR/beta.ppm" || die "beta shows something else"

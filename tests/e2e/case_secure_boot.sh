@@ -116,11 +116,11 @@ boots_securely() { # HOST
 	fact "$1: the unsigned loader is refused, and Linux runs with Secure Boot"
 }
 
-VM_MEMORY=384M vm_lab "firmware = uefi-secure" "source = alpha" \
-	"link_timeout = 15s" "shutdown_timeout = 0" \
+VM_MEMORY=384M vm_lab "firmware = uefi-secure" "source = alpha" "shutdown_timeout = 0" \
 	"disk = /var/lib/remus/"{unsigned,signed,luks}.img \
 	"disk = /var/lib/remus/vars.fd bus=flash" "disk = /var/lib/remus/vm1.tpm bus=tpm"
 prepare
+pair_witnesses
 remusd_begin alpha
 remusd_begin beta
 vm_start alpha || die "the guest does not start"
@@ -128,8 +128,7 @@ boots_securely alpha
 protect_from alpha
 vault_says created create treasure
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 vault_says treasure read
 fact "unlocked after a takeover"
 vault_says extended extend

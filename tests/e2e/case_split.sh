@@ -4,6 +4,7 @@
 # The replication cable is cut, both hosts live, the backup is activated: the
 # old primary's gate lets nothing out, and when they meet again it steps down
 # and becomes the backup.
+export WITNESSED= # the administrator decides here
 # shellcheck source=tests/e2e/disk.sh
 . "$TESTS_DIR/e2e/disk.sh"
 

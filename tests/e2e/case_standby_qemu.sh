@@ -18,7 +18,6 @@ protected_soon alpha
 [ "$(get alpha .resyncs)" -eq 0 ] || die "the epoch was not kept"
 client_goes_on
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 client_end

@@ -4,6 +4,7 @@
 # The primary's remusd hangs (SIGSTOP) while its guest runs on: no frame passes.
 # The backup is activated; the old one, awake again, steps down and never shows
 # a frame of its own, though an acknowledgement from before waits in its socket.
+export WITNESSED= # the administrator decides here
 pair_up link_timeout=3s
 client_begin
 client_goes_on

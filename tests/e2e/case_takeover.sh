@@ -5,7 +5,8 @@
 # loses its power, then the next one, while a witness is frozen.  Where both live
 # and only their cable is cut, both ask at once: the guest stays where it is, and so it
 # does on a busy host.  A remusd that is stopped on purpose is no lost host.
-export WITNESSED=1
+# shellcheck source=tests/e2e/clock.sh
+. "$TESTS_DIR/e2e/clock.sh"
 
 takes_over() { # HOST
 	local begin=$1
@@ -14,7 +15,8 @@ takes_over() { # HOST
 	client_goes_on
 }
 
-pair_up "takeover = clients"
+pair_up
+clock_begin
 client_begin
 client_goes_on
 
@@ -31,6 +33,7 @@ host_thaw w1
 host_back beta
 protected_soon alpha
 client_goes_on
+clock_kept
 
 for _ in 1 2; do
 	link_cut alpha repl

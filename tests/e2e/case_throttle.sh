@@ -32,7 +32,6 @@ grown="remusd grew from $rss to $(jq .rss_bytes <<<"$json") bytes"
 [ "$(jq .resyncs <<<"$json")" -eq 0 ] || die "the link broke"
 must alpha checkpoint "$VM"
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 client_end

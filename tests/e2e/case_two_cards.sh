@@ -58,8 +58,7 @@ host_spawn client second "$E2E_TMP/ackclient" --host "$SECOND_IP" --tag second
 client_goes_on
 second_goes_on
 
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 client_goes_on
 second_goes_on
 client_end

@@ -27,8 +27,7 @@ VM_MEMORY=256M GUEST_KERNEL=$GUEST_VMLINUZ VM_WORDS="$VM_WORDS remus.efi=1" PAIR
 	pair_up "firmware = uefi" "disk = $VARS bus=flash"
 booted alpha 1
 must alpha checkpoint "$VM"
-host_kill alpha
-must beta activate "$VM" --peer-is-dead
+loses_host alpha
 wait_until 90 vm_answers || die "the guest does not answer at beta"
 comes_again reboot beta
 booted beta 2

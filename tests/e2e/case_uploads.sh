@@ -6,7 +6,7 @@
 # when: asked
 # shellcheck source=tests/e2e/drivers.sh
 . "$TESTS_DIR/e2e/drivers.sh"
-export WITNESSED=1 VM_MEMORY=256M
+export VM_MEMORY=256M
 
 mkdir -p "$OVER/bin"
 # It keeps what it receives, in 32 MiB that it fills again and again.

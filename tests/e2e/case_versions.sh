@@ -23,8 +23,7 @@ chmod 755 "$E2E_TMP/qemu"
 taken_over() {
 	client_begin
 	client_goes_on
-	host_kill "$1"
-	must "$2" activate "$VM" --peer-is-dead
+	loses_host "$1"
 	client_goes_on
 	client_end
 	comes_again reboot "$2"

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # remus-tutorial(7) without a cluster, each command as it stands there; systemctl is a fake.
+export WITNESSED= # the tutorial has none
 export VM=web
 # shellcheck source=tests/lib/tutorial.sh
 . "$TESTS_DIR/lib/tutorial.sh"

@@ -5,8 +5,7 @@
 # alpha: alpha goes on by itself, and beta may not take over.  The cable heals:
 # protected, in the next generation.  alpha loses its power: beta takes over,
 # and nobody has to vouch for alpha's end.
-export WITNESSED=1
-pair_up
+pair_up "takeover = cluster" # the case asks for each takeover
 client_begin
 client_goes_on
 

@@ -5,7 +5,6 @@
 # the primary learns of it, leaves the backup behind, and protects anew.  The
 # primary is not fenced while clients see it serve, and is when its host is
 # dead; beta has it then, and the old one steps down when it comes back.
-export WITNESSED=1
 
 fence() { # HOST NODE
 	host_exec "$1" fence_clientprobe -o off -n "$2" -k /etc/remus/witness.key \
@@ -13,7 +12,7 @@ fence() { # HOST NODE
 }
 generation_above() { [ "$(get "$1" .generation)" -gt "$2" ]; }
 
-pair_up
+pair_up "takeover = cluster" # the case takes Pacemaker's part
 client_begin
 client_goes_on
 generation=$(get alpha .generation)

@@ -47,7 +47,7 @@ reports_are_shared() {
 packets() { ip -n "$(host_ns w1)" -j -s link show svc0 | jq '.[0].stats64.rx.packets'; }
 
 packages_need cluster # tcpdump
-WITNESSED=1 vm_lab
+vm_lab
 witness_begin "${names[@]}"
 witness_key_to alpha
 witness_key_to beta

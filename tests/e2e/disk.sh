@@ -104,7 +104,14 @@ store_is_new() {
 store_again() { wait_until 60 store_is_new "$1" || die "$1 gets no other store"; }
 
 told_alone() { host_exec "$1" remusctl alone "$VM" --peer-is-dead >"$LAB_DIR/alone" 2>&1; }
-goes_alone() { wait_until 30 told_alone "$1" || die "$1 does not go on alone: $(cat "$LAB_DIR/alone")"; }
+is_alone() { [[ $(vm_get "$1" .ticket) == alone* ]]; }
+goes_alone() {
+	if [ -n "${WITNESSED:-}" ]; then
+		wait_until 30 is_alone "$1" || die "$1 does not go on alone: $(vm_get "$1" .reason)"
+	else
+		wait_until 30 told_alone "$1" || die "$1 does not go on alone: $(cat "$LAB_DIR/alone")"
+	fi
+}
 
 same_disks() {
 	local found

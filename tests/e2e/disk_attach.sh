@@ -21,7 +21,7 @@ allow() {
 }
 
 attach_up() {
-	PAIR_PREPARE=allow pair_up "spare_ports = 4" "link_timeout = 20s" "$@"
+	PAIR_PREPARE=allow pair_up "spare_ports = 4" "$@"
 	node_service alpha
 	node_service beta
 	client_begin

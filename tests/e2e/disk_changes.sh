@@ -51,8 +51,7 @@ print(s.makefile().readline(), end="")' "/run/remus/$VM.store" "$2")
 }
 
 takes_over() {
-	host_kill "$(peer_of "$1")"
-	must "$1" activate "$VM" --peer-is-dead
+	loses_host "$(peer_of "$1")"
 	client_goes_on
 }
 

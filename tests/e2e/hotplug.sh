@@ -33,7 +33,7 @@ images() {
 }
 
 hotplug_up() {
-	PAIR_PREPARE=images pair_up "spare_ports = 3" "disk = none" "link_timeout = 20s" "$@"
+	PAIR_PREPARE=images pair_up "spare_ports = 3" "disk = none" "$@"
 	node_service alpha
 	node_service beta
 	client_begin
@@ -47,7 +47,7 @@ all_is_well() {
 swap_roles() { primary=$backup backup=$(peer_of "$backup"); }
 
 take_over() {
-	must "$backup" activate "$VM" --peer-is-dead
+	resumes_on "$backup"
 	swap_roles
 	client_goes_on 60
 }

@@ -5,9 +5,12 @@
 # remusd on two hosts, the counting client, and how to ask for a refusal.
 #
 #   pair_begin [KEY=VALUE...]    hosts and one remusd each; nothing runs yet
-#   WITNESSED=1                  set before: three witnesses decide (witness.sh)
+#   WITNESSED=1                  three witnesses decide (witness.sh), and the backup takes over by
+#                                itself; `run` sets it, and a case that clears it says why
 #   pair_up [KEY=VALUE...]       ... the guest runs on alpha, protected by beta
 #   protect_from HOST            wait until protected, and its peer a standby
+#   loses_host HOST              the primary's host loses power, and the guest resumes on its peer
+#   resumes_on HOST              the guest does so, after a failure of the primary
 #   client_begin, client_goes_on, client_end     one TCP connection, counting;
 #                                CLIENT_ASKS_S: so long an answer may take (2)
 #   refused HOST EXIT REGEX CMD...               the exit code and its one line
@@ -104,10 +107,12 @@ pair_begin() {
 }
 
 pair_witnesses() {
-	local h
+	local h conf
 	witness_begin "$VM=$VM_IP"
 	for h in alpha beta; do
-		witness_lines >>"$(host_dir "$h" etc)/$VM.conf"
+		conf=$(host_dir "$h" etc)/$VM.conf
+		witness_lines >>"$conf"
+		grep -q ^takeover "$conf" || echo "takeover = clients" >>"$conf" # as with witness = nodes
 		witness_key_to "$h"
 	done
 }
@@ -132,6 +137,20 @@ protect_from() {
 protected_soon() {
 	soon "$1" .state protected 60
 	soon "$(peer_of "$1")" .state standby
+}
+
+resumes_on() {
+	if [ -n "${WITNESSED:-}" ]; then
+		soon "$1" .role primary 30
+	else
+		must "$1" activate "$VM" --peer-is-dead
+	fi
+}
+
+loses_host() {
+	[ -z "${WITNESSED:-}" ] || protected_soon "$1" # a stall of a busy machine starts a resync
+	host_kill "$1"
+	resumes_on "$(peer_of "$1")"
 }
 
 # A host that comes back after a crash, with remusd as its init starts it.

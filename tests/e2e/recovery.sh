@@ -140,8 +140,7 @@ takeover_in_fault() { # PRIMARY BACKUP
 		server_soon
 		armed_soon "$2"
 	done
-	host_kill "$1"
-	must "$2" activate "$VM" --peer-is-dead
+	loses_host "$1"
 	wait_until 30 user_ended || die "the user waits: $(cat "$LAB_DIR/client-witness.log")"
 	grep -q 'answer: null-read' "$LAB_DIR/client-witness.log" ||
 		die "the user was told: $(tail -n 1 "$LAB_DIR/client-witness.log");" \
@@ -159,8 +158,7 @@ pauses_are_short() { # HOST
 
 takeover() { # PRIMARY BACKUP
 	pauses_are_short "$1"
-	host_kill "$1"
-	must "$2" activate "$VM" --peer-is-dead
+	loses_host "$1"
 }
 
 bug_answers() { # BUG NUMBER

@@ -142,11 +142,12 @@ moves_whole() {
 
 # ---- Linux as the guest ----
 
+# An emulated host stalls for longer than witnesses wait, so the case takes the administrator's part.
 e2e() { # CASE
 	export E2E_TMP
 	make_tmp E2E_TMP
 	cp "$KVM_FILES"/bin/* "$E2E_TMP/"
-	REMUS_ROOT=$REMUS_PRODUCT LAB_LOGS=$LOGS "$TESTS_DIR/e2e/run" --one "$1"
+	WITNESSED='' REMUS_ROOT=$REMUS_PRODUCT LAB_LOGS=$LOGS "$TESTS_DIR/e2e/run" --one "$1"
 }
 
 # ---- tests of make check ----
