@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "disk_devices.h"
 
+#include <qb/qblog.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -37,6 +38,11 @@ void disk_devices_detach(const struct vm_config *cfg)
 
 	for (unsigned int i = 0; wanted(cfg) && i < cfg->stored; i++) {
 		disk_device_path(cfg, (int)i, link);
-		nbd_device_detach(link);
+		const int rc = nbd_device_detach(link);
+
+		if (rc < 0)
+			qb_log(LOG_WARNING,
+			       "%s: the block device %s stays until the VM's next start: %s",
+			       cfg->name, link, strerror(-rc));
 	}
 }

@@ -229,21 +229,35 @@ int nbd_device_attach(const char *socket, const char *export, const char *link, 
 	return rc;
 }
 
-void nbd_device_detach(const char *link)
+static int disconnect(struct talk *t, int index)
 {
-	int index = index_of(link);
-	struct nl_msg *m;
+	struct nl_msg *m = question(t->family, NBD_CMD_DISCONNECT);
+
+	if (m != nullptr && nla_put_u32(m, NBD_ATTR_INDEX, (uint32_t)index) < 0) {
+		nlmsg_free(m);
+		return -ENOMEM;
+	}
+	return ask(t, m, 0);
+}
+
+int nbd_device_detach(const char *link)
+{
+	int index = index_of(link), rc = 0;
 	struct talk t;
 	char err[200];
 
 	if (index >= 0) {
-		m = begin(&t, err, sizeof(err)) < 0 ? NULL :
-						      question(t.family, NBD_CMD_DISCONNECT);
-		if (m != NULL && nla_put_u32(m, NBD_ATTR_INDEX, (uint32_t)index) == 0)
-			ask(&t, m, 0);
+		rc = begin(&t, err, sizeof(err));
+		if (rc == 0)
+			rc = disconnect(&t, index);
 		end(&t);
 	}
+	/* The link lets the next store take the device over.  There is no device without the
+	 * driver (ENOENT), or with an index that nbd_genl_disconnect() does not know (EINVAL). */
+	if (rc < 0 && rc != -ENOENT && rc != -EINVAL)
+		return rc;
 	unlink(link);
+	return 0;
 }
 
 #else
@@ -257,9 +271,10 @@ int nbd_device_attach(const char *socket, const char *export, const char *link, 
 	return set_err(err, err_bytes, -ENOSYS, "this remusd was built without libnl");
 }
 
-void nbd_device_detach(const char *link)
+int nbd_device_detach(const char *link)
 {
 	(void)link;
+	return 0;
 }
 
 #endif

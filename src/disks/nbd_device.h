@@ -15,7 +15,7 @@
  * answer.  0, or -errno with a line. */
 int nbd_device_attach(const char *socket, const char *export, const char *link, char *err,
 		      size_t err_bytes);
-/* The device and the link go; whoever uses it gets errors. */
-void nbd_device_detach(const char *link);
+/* The device and the link go; whoever uses it gets errors.  0, or -errno, and both stay. */
+[[nodiscard]] int nbd_device_detach(const char *link);
 
 #endif

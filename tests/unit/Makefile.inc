@@ -123,6 +123,7 @@ UNIT_TESTS = \
 	tests/unit/ticket/test_report_board \
 	tests/unit/store/test_peer_msg \
 	tests/unit/store/test_store \
+	tests/unit/disks/test_nbd_device \
 	tests/unit/disks/test_store_ask \
 	tests/unit/store/test_store_extents \
 	tests/unit/store/test_store_held \
@@ -581,6 +582,9 @@ tests_unit_store_test_store_LDADD = $(UNIT_LIBS)
 
 tests_unit_ticket_test_report_board_SOURCES = tests/unit/ticket/test_report_board.c
 tests_unit_ticket_test_report_board_LDADD = $(UNIT_LIBS)
+
+tests_unit_disks_test_nbd_device_SOURCES = tests/unit/disks/test_nbd_device.c
+tests_unit_disks_test_nbd_device_LDADD = $(UNIT_LIBS)
 
 tests_unit_disks_test_store_ask_SOURCES = tests/unit/disks/test_store_ask.c
 tests_unit_disks_test_store_ask_LDADD = $(UNIT_LIBS)
