@@ -8,6 +8,7 @@
 #   trio_cluster [NODE...]    alpha, beta and gamma, with corosync's secret
 #   trio_vm VM [LINE...]      its files on all nodes, and its resource
 #   trio_adopt VM [SED]       the same by `remusctl adopt`, with all that this command chooses
+#   third_machine             w1 and the nodes become the witnesses of vm1
 #   trio_settled              the first VM is protected, the cluster at rest; sets P, B and SPARE
 #   cord_pull NODE            nothing leaves it any more, not even a reset; its BMC is dead too
 #   cord_plug NODE            it is fenced at last, boots and rejoins
@@ -48,6 +49,23 @@ trio_adopt() {
 		echo "node = $n 10.77.1.${NODE_ID[$n]}:${VM_PORT[$1]}"
 	done >>"$conf"
 	on alpha timeout 400 remusctl adopt "$1"
+}
+
+# WORD...: for remusctl witness, typed on the spare.
+change_witnesses() {
+	local n
+	for n in "${NODES[@]}"; do
+		host_alive "$n" node || host_spawn "$n" node "${AS_NODE_SERVICE[@]}" remusctl serve
+		wait_for 20 "remus-node on $n" quiet "$n" bash -c ": >/dev/tcp/127.0.0.1/7069"
+	done
+	on "${SPARE:-$P}" remusctl witness vm1 "$@"
+}
+
+third_machine() {
+	witness_host w1
+	quiet w1 mount -t tmpfs none /var/lib
+	quiet alpha remus-witness --print-key | on w1 remus-witness --join
+	change_witnesses add "w1=$(witness_ip w1)"
 }
 
 trio_settled() {

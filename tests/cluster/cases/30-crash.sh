@@ -2,19 +2,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2034,SC2153 # set here for those who source it
 
-# The host that runs it loses its power; fencing, takeover, failback
-case_host_crash() {
-	watch_start
-	node_crash "$P"
-	wait_for 60 "vm1 promoted on $B" promoted vm1-clone "$B"
-	watch_goes_on
-	wait_for 10 "fencing of $P" fenced "$P"
-	node_rejoin "$P"
-	settled_at "$B"
-	watch_goes_on
-	watch_end vm1 "$P $B"
-}
-
 # The backup's host loses its power; the guest goes on, then is protected again
 case_backup_crash() {
 	watch_start
@@ -93,7 +80,20 @@ case_agent_timeout() {
 	watch_end vm1 "$P $B"
 }
 
-# Both nodes off and on again: one boots it anew, and one alone does not
+# The host that runs it loses its power; fencing, takeover, failback (plain)
+case_host_crash() {
+	watch_start
+	node_crash "$P"
+	wait_for 60 "vm1 promoted on $B" promoted vm1-clone "$B"
+	watch_goes_on
+	wait_for 10 "fencing of $P" fenced "$P"
+	node_rejoin "$P"
+	settled_at "$B"
+	watch_goes_on
+	watch_end vm1 "$P $B"
+}
+
+# Both nodes off and on again: one boots it anew, and one alone does not (plain)
 case_power_failure() {
 	local generation
 	generation=$(vm_value vm1 "$P" .generation)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2034,SC2153 # set here for those who source it
 
-# The heartbeat is cut: STONITH decides, for the one with the running guest
+# The heartbeat is cut: STONITH decides, for the one with the running guest (plain)
 case_ring_cut() {
 	on "$P" pcs property set priority-fencing-delay=10s
 	on "$P" pcs resource meta vm1-clone priority=1
@@ -22,7 +22,7 @@ case_ring_cut() {
 	watch_end vm1 "$P"
 }
 
-# The replication cable alone is cut: the guest goes on alone, then protected
+# The replication cable alone is cut: the guest goes on alone, then protected (plain)
 case_repl_cut() {
 	watch_start
 	unplug "$B" repl
@@ -44,7 +44,7 @@ case_repl_cut() {
 	watch_end vm1 "$P"
 }
 
-# A host freezes, is fenced, and its guest goes on elsewhere
+# A host freezes, is fenced, and its guest goes on elsewhere (plain)
 case_freeze() {
 	watch_start
 	node_freeze "$P"
@@ -57,7 +57,7 @@ case_freeze() {
 	watch_end vm1 "$P $B"
 }
 
-# A host freezes and thaws in time: nothing happens, or a clean takeover
+# A host freezes and thaws in time: nothing happens, or a clean takeover (plain)
 case_freeze_short() {
 	local heard=$P
 	watch_start
@@ -75,7 +75,7 @@ case_freeze_short() {
 	watch_end vm1 "$heard"
 }
 
-# Frozen, and fencing fails: nobody takes over before it is known to be dead
+# Frozen, and fencing fails: nobody takes over before it is known to be dead (plain)
 case_freeze_unfenced() {
 	watch_start
 	power_fail "$P" on

@@ -39,6 +39,7 @@ any_node_begin() { # HOW-IT-STARTS [LINE...]
 	watch_start
 }
 
+# The nodes are not the witnesses where one stays down: two of them would not count as protection.
 lost_in_turn() { # as any_node_begin
 	local VM_DISK=64M first lost n
 	any_node_begin "$@"
@@ -83,7 +84,7 @@ case_w_any_node() { WITNESSED=1 lost_in_turn witnessed_cluster "takeover = clien
 # A node is drained, and the machine shut down: it boots where its newest disk is (fresh)
 case_any_node_drained() {
 	local VM_DISK=64M first lost boot
-	any_node_begin cluster_start
+	any_node_begin trio_cluster "witness = nodes"
 
 	# For an update.
 	first=$B

@@ -38,6 +38,7 @@ recipe_cluster() { # two|three
 	on alpha pcs property set load-threshold=2000%
 }
 
+# A fake guest sends four frames in each interval, so the interval is its only pace.
 define_fake() { # VM PORT
 	local n dir
 	dir=$(host_dir alpha etc)

@@ -25,7 +25,7 @@ case_disks() {
 	local VM_DISK=64M good before
 	VMS=(vm1)
 	cluster_start alpha beta
-	vm_files vm1 "link_timeout = 5s"
+	vm_files vm1
 	sed -i '/^source/d' "$(host_dir alpha etc)/vm1.conf" "$(host_dir beta etc)/vm1.conf"
 	guest_disk "$(vm_image beta)" "$VM_DISK" 4
 	before=$(sha256sum "$(vm_image alpha)" "$(vm_image beta)")
@@ -93,10 +93,8 @@ restore_says() { # NODE REGEX
 case_disks_restored() {
 	local VM_DISK=64M n last
 	VMS=(vm1)
-	cluster_start alpha beta gamma
-	vm_files vm1
-	vm_on_all vm1
-	create_vm1
+	trio_cluster
+	trio_vm vm1 "witness = nodes"
 	trio_settled
 	last=$P
 	wait_for 90 "a value in the guest" guest_stores day monday

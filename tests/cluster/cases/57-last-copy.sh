@@ -11,9 +11,8 @@ stage_four() {
 	NODES=(alpha beta gamma delta)
 	if [ -z "$STAGE_IS_UP" ]; then
 		lab_wipe
-		cluster_start "${NODES[@]}"
-		on alpha pcs property set load-threshold=2000%
-		vm_files vm1 "link_timeout = 5s"
+		trio_cluster "${NODES[@]}"
+		vm_files vm1 "witness = nodes"
 		vm_on_all vm1
 		create_vm1
 	fi
@@ -25,7 +24,13 @@ stage_four() {
 	watch_start
 }
 
-has_no_trace() { ! quiet "$(asked)" cibadmin --query | has 'on-fail\|remus-previous\|remus-vm1-waits" value="[^"]'; }
+# With witnesses the stop stays blocked: ocf_remus_vm(7), WITH WITNESSES.
+has_no_trace() {
+	local cib blocked=on-fail
+	cib=$(quiet "$(asked)" cibadmin --query) || return
+	[[ $cib != *'name="remus-follows-ticket" value="true"'* ]] || blocked='name="demote".*on-fail'
+	! has "$blocked"'\|remus-previous\|remus-vm1-waits" value="[^"]' <<<"$cib"
+}
 
 at_rest() {
 	wait_for 120 "vm1 protected" protected_without "${1:-none}"
@@ -115,6 +120,7 @@ case_shutdown_in_sync() {
 case_last_replica() {
 	local first=$P second=$B
 	QUERY=$second
+	change_witnesses off # or the guest would not wait for the fencing
 	on "$second" pcs stonith update power pcmk_delay_base=5s
 	wait_for 60 "rest in the cluster" idle
 	node_crash "$first"
@@ -125,6 +131,7 @@ case_last_replica() {
 	on "$second" pcs resource clear vm1-clone
 	on "$second" pcs stonith update power pcmk_delay_base=0
 	node_rejoin "$first"
+	change_witnesses on
 }
 
 # The only remusd hangs for longer than every timeout: it is waited for, and not fenced (four)
@@ -189,6 +196,7 @@ case_cluster_stop() {
 	[ "$(vm_last_shutdown vm1)" = clean ]
 }
 
+# Without witnesses, whose ticket would let the guest serve on.
 is_suspended() { quiet "$P" remusctl list --cluster | has "suspended in the memory of $P"; }
 fencing_has_failed() { crm_xml | has "<fence_event .*target=\"$1\".*status=\"failed\""; }
 
@@ -268,7 +276,7 @@ is_torn() { [ "$(vm_value vm1 "$1" .disks)" = torn ]; }
 # A drain in the sync of a blank node: the guest goes to the node with a previous replica (fresh)
 case_previous_replica() {
 	local VM_DISK=64M VM_DISK_FILL=24 first second blank n
-	any_node_begin cluster_start
+	any_node_begin trio_cluster "witness = nodes"
 	first=$P second=$B
 	for n in "${NODES[@]}"; do
 		[ "$n" = "$first" ] || [ "$n" = "$second" ] || blank=$n

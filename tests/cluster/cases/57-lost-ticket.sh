@@ -18,7 +18,7 @@ case_lost_ticket() {
 	VMS=(vm1)
 	cluster_start alpha beta
 	# Without a disk, whose own history would decide as well.
-	vm_files vm1 "link_timeout = 10s"
+	vm_files vm1
 	create_vm1
 	wait_for 180 "vm1 protected" protected_without none
 	first=$P heir=$B

@@ -22,7 +22,7 @@ SOAK_SLOWEST_BUTTON_S=6
 soak_judge() { python3 "$CLUSTER_DIR/soak/judge.py" "$1" "$LAB_DIR"; }
 
 soak_create() { # VM SED
-	vm_files "$1" "interval = 1s" "link_timeout = ${SOAK_LINK_TIMEOUT_S}s"
+	vm_files "$1" "link_timeout = ${SOAK_LINK_TIMEOUT_S}s"
 	sed -i "$2" "$(host_dir alpha etc)/$1.conf"
 	vm_on_all "$1"
 	on alpha pcs resource create "$1" ocf:remus:vm "config=/etc/remus/$1.conf" \

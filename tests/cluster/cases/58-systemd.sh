@@ -105,7 +105,7 @@ case_systemd() {
 case_systemd_kill() {
 	local pid
 	nodes_with_systemd
-	STAGE_IS_UP='' stage_ordinary
+	STAGE_IS_UP='' stage_plain
 	vm1_in_unit "$P"
 	vm1_in_unit "$B"
 	watch_start

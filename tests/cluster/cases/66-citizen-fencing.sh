@@ -6,8 +6,7 @@
 
 fencing_adopt() {
 	VMS=(web)
-	printf '%s\n' "name = web" "driver = fake" "memory = 2M" "interval = 300ms" "heartbeat = 200ms" \
-		"link_timeout = 2s" >"$(host_dir alpha etc)/web.conf"
+	printf '%s\n' "name = web" "driver = fake" "memory = 2M" >"$(host_dir alpha etc)/web.conf"
 	ctl_says alpha 0 "done: protected" adopt web -t 300
 	wait_for 60 "requires=nothing" cib_has "//nvpair[@name='requires']"
 	fencing_settled

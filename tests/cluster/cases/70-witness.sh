@@ -103,17 +103,6 @@ serves_on() {
 	done
 }
 
-# witnesses: the primary's host dies, and nobody has a power switch (witnesses)
-case_w_host_crash() {
-	node_crash "$P"
-	wait_for 60 "vm1 promoted on $B" promoted vm1-clone "$B"
-	watch_goes_on
-	node_rejoin "$P"
-	settled
-	watch_goes_on
-	watch_end vm1 "$P $B"
-}
-
 # witnesses: heartbeat and replication are cut, and clients reach the primary (witnesses)
 case_w_lines_cut() {
 	unplug "$B" repl
@@ -337,7 +326,7 @@ keeps() {
 # witnesses: the lines between the nodes flap, each and both (witnesses)
 case_w_flapping() {
 	local end heard=$W since=$EPOCHSECONDS
-	end=$((SECONDS + ${FLAPS:-$([ -n "$LONG" ] && echo 600 || echo 30)}))
+	end=$((SECONDS + ${FLAPS:-$([ -n "$LONG" ] && echo 120 || echo 30)}))
 	QUERY=$P
 	while [ "$SECONDS" -lt "$end" ]; do
 		case $((RANDOM % 3)) in

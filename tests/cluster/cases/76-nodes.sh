@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck disable=SC2034,SC2153 # set here for those who source it, and there
 #
-# Three nodes and nothing else, with the defaults.  The stage's VM begins without witnesses.
+# Three nodes and nothing else, with the defaults.
 
 stage_trio() {
 	local VM_DISK=64M
@@ -11,20 +11,10 @@ stage_trio() {
 		lab_wipe
 		cluster_hub on
 		trio_cluster
-		trio_vm vm1
+		trio_vm vm1 "witness = nodes"
 	fi
 	trio_settled
 	watch_start
-}
-
-# WORD...: for remusctl witness, typed on the spare.
-change_witnesses() {
-	local n
-	for n in "${NODES[@]}"; do
-		host_alive "$n" node || host_spawn "$n" node "${AS_NODE_SERVICE[@]}" remusctl serve
-		wait_for 20 "remus-node on $n" quiet "$n" bash -c ": >/dev/tcp/127.0.0.1/7069"
-	done
-	on "${SPARE:-$P}" remusctl witness vm1 "$@"
 }
 
 shows_attribute() { crm_xml | has "<attribute name=\"remus-vm1-$1\" value=\"[^\"]*$2"; }
@@ -75,13 +65,13 @@ case_n_mtu() {
 	[[ $(vm_value vm1 "$P" .ticket) == alone* ]]
 	set_link_mtu 1500
 	trio_settled
+	change_witnesses on
 	watch_end vm1 "$first"
 }
 
 # the replication network fails on all nodes: the witnesses are reached over corosync's (trio)
 case_n_network_fails() {
 	local n first=$P
-	change_witnesses on
 	for n in "${NODES[@]}"; do
 		unplug "$n" repl
 	done
@@ -97,7 +87,6 @@ case_n_network_fails() {
 # the cord is pulled, with the BMC on it: the guest waits for no fencing, and outlasts it (trio)
 case_n_cord() {
 	local first=$P second=$B
-	change_witnesses on
 	on "$P" remusctl witness vm1
 	[ "$(quiet "$SPARE" ps -o user= -C remus-witness)" = nobody ]
 	cord_pull "$first"
@@ -135,10 +124,7 @@ case_n_third_machine() {
 	trio_settled
 	first=$P
 	watch_start
-	witness_host w1
-	quiet w1 mount -t tmpfs none /var/lib
-	quiet alpha remus-witness --print-key | on w1 remus-witness --join
-	change_witnesses add "w1=$(witness_ip w1)"
+	third_machine
 	cord_pull "$first"
 	watch_goes_on vm1 10
 	watch_end vm1 "$first $B"
@@ -162,10 +148,7 @@ guarded_pair() {
 	quiet alpha crm_resource --resource power --meta --set-parameter priority --parameter-value 0
 	trio_vm vm1
 	trio_settled
-	witness_host w1
-	quiet w1 mount -t tmpfs none /var/lib
-	quiet alpha remus-witness --print-key | on w1 remus-witness --join
-	change_witnesses add "w1=$(witness_ip w1)"
+	third_machine
 	trio_settled
 }
 

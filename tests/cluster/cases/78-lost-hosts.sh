@@ -20,8 +20,7 @@ fake_adopted_on() { # NODE...
 	VMS=(vm1) NODES=("$@") TOKEN_MS=5000 TOKEN_ROUNDS=2 SPARE=
 	trio_cluster "$@"
 	trio_adopt vm1 '/^kernel\|^initrd\|^append\|^console/d
-		s/^memory.*/memory = 8M\ndriver = fake\ngate = relay/
-		/^name/a interval = 300ms\nheartbeat = 200ms\nlink_timeout = 2s\noutput_timeout = 10s'
+		s/^memory.*/memory = 8M\ndriver = fake\ngate = relay/'
 	fake_is_settled
 }
 

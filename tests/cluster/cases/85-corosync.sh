@@ -5,8 +5,7 @@
 # `remusctl adopt` on clusters that were not set up by pcs.  The guest is fake.
 
 fake_web_conf() {
-	printf '%s\n' "name = web" "driver = fake" "memory = 2M" "interval = 500ms" "link_timeout = 10s" \
-		>"$(host_dir alpha etc)/web.conf"
+	printf '%s\n' "name = web" "driver = fake" "memory = 2M" >"$(host_dir alpha etc)/web.conf"
 }
 
 # SCRIPT...: corosync.conf passes through sed.

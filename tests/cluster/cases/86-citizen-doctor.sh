@@ -30,8 +30,7 @@ case_citizen_doctor() {
 	VMS=()
 	trio_cluster
 	for vm in web db; do
-		printf '%s\n' "name = $vm" "driver = fake" "memory = 16M" "interval = 500ms" \
-			"link_timeout = 10s" >"$(host_dir alpha etc)/$vm.conf"
+		printf '%s\n' "name = $vm" "driver = fake" "memory = 16M" >"$(host_dir alpha etc)/$vm.conf"
 		ctl_says alpha 0 "done: protected" adopt "$vm" -t 300
 		[[ $SAID != *"remusctl: cannot"* ]] || die "adopt complains"
 	done

@@ -7,8 +7,7 @@
 neighbour_adopt() { # VM NODE [LINE...]: with a fake guest, unless there are lines
 	local lines=("${@:3}")
 	[ $# -gt 2 ] || lines=("driver = fake" "memory = 2M")
-	printf '%s\n' "name = $1" "interval = 500ms" "heartbeat = 200ms" "link_timeout = 2s" "${lines[@]}" \
-		>"$(host_dir "$2" etc)/$1.conf"
+	printf '%s\n' "name = $1" "${lines[@]}" >"$(host_dir "$2" etc)/$1.conf"
 	ctl_says "$2" 0 "done: protected" adopt "$1" -t 300
 	VMS+=("$1")
 }
@@ -191,7 +190,7 @@ case_citizen_statistics() {
 	head -c 32 /dev/urandom >"$LAB_DIR/web.key"
 	for n in alpha beta; do
 		install -m 600 "$LAB_DIR/web.key" "$(host_dir "$n" etc)"
-		printf '%s\n' "name = web" "driver = fake" "memory = 2M" "interval = 500ms" "link_timeout = 10s" \
+		printf '%s\n' "name = web" "driver = fake" "memory = 2M" \
 			"key_file = /etc/remus/web.key" "node = alpha 10.77.1.1" "node = beta 10.77.1.2" \
 			>"$(host_dir "$n" etc)/web.conf"
 	done
