@@ -189,9 +189,6 @@ give_up() {
 	die "$TABLE: $*"
 }
 
-remusd_ended() { ! host_alive "$1" remusd; }
-answers() { host_exec "$1" remusctl status "$VM"; }
-
 pair_up() {
 	local h
 	# shellcheck disable=SC2034 # for vm.sh

@@ -5,6 +5,7 @@
 # before the other one, then the former primary; from either disk the guest
 # boots with all that was acknowledged.  The hosts' drives lose what was not synced, and the
 # guest has large writes on their way, of an epoch that is still open.
+export WITNESSED= # the administrator decides here
 # shellcheck source=tests/e2e/drivers.sh
 . "$TESTS_DIR/e2e/drivers.sh"
 # shellcheck source=tests/e2e/disk.sh

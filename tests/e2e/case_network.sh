@@ -4,6 +4,7 @@
 # The network of both hosts is reconfigured under a protected guest.  The primary's TAP is deleted,
 # and the backup's bridge is removed and created again.  The client keeps its connection through
 # all of it, and through the failover that follows.
+export WITNESSED= # the lab's only way to them is this bridge
 
 pair_up
 client_begin

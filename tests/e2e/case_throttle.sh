@@ -5,7 +5,8 @@
 # pause does not wait for the link, memory does not grow, and a failover in the
 # middle of it loses nothing.
 export VM_LOAD=2000,4
-pair_up compression=off
+# The first epochs after the link has narrowed take longer than witnesses would let output wait.
+pair_up compression=off output_timeout=5s
 client_begin
 client_goes_on
 sleep 2

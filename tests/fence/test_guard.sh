@@ -43,7 +43,6 @@ create resources "<clone id='vm1-clone'><primitive id='vm1' class='ocf' provider
 device ipmi a
 device pdu "a b"
 member 1 left
-sed -i 's/^interval.*/interval = 50ms/' "$dir"/[ab]/vm1.conf
 configure "witness_key = $dir/wkey" "link_timeout = 5s" "heartbeat = 200ms" "output_timeout = 0"
 serve a
 serve b

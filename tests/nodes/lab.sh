@@ -11,17 +11,20 @@
 #   serve HOST                starts remus-node(8)
 #   stop HOST                 the remusd of the VM web; has_ended HOST tells whether it has
 set -euo pipefail
-for lib in packages common hosts build; do
+for lib in packages common hosts build vm pair; do
 	# shellcheck source=/dev/null
 	. "$(dirname "$0")/../lib/$lib.sh"
 done
+VM=web
 packages_need build lab
 product_build
 lab_start
 (umask 077 && head -c 32 /dev/urandom >"$LAB_DIR/key")
 
+# The test takes Pacemaker's part, so there are no witnesses.  It stops processes for a while, and
+# that is not to break the link.  A BIOS ignores the power button.
 FAKE=("driver = fake" "memory = 2M" "link_timeout = 60s")
-BIOS=("memory = 16M" "accel = tcg" "link_timeout = 60s" "shutdown_timeout = 0" "interval = 100ms")
+BIOS=("memory = 16M" "accel = tcg" "link_timeout = 60s" "shutdown_timeout = 0")
 
 nodes() {
 	local h
@@ -47,15 +50,13 @@ text() {
 define_on() { text "${@:2}" >"$(host_dir "$1" etc)/$2.conf"; }
 define() { each define_on "$@"; }
 
-ctl() { host_exec "$1" timeout 300 remusctl "${@:2}"; }
 says() {
 	local rc=0
-	SAID=$(ctl "$1" "${@:4}" 2>&1) || rc=$?
+	SAID=$(host_exec "$1" timeout 300 remusctl "${@:4}" 2>&1) || rc=$?
 	[[ $rc =~ ^$2$ && $SAID =~ $3 ]] || die "$1: remusctl ${*:4}: expected $2 and '$3', got $rc: $SAID"
 }
 
-has_state() { [ "$(ctl "$1" status "$2" --json | jq -r .state)" = "$3" ]; }
-await() { wait_until 120 has_state "$@" || die "not $3: $(ctl "$1" status "$2" 2>&1)"; }
+await() { VM=$2 soon "$1" .state "$3" 120; } # HOST VM STATE
 
 up() { # HOST VM
 	: >"$LAB_DIR/$1-$2.log"

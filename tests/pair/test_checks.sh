@@ -30,7 +30,7 @@ for w in w1 w2 w3; do
 done
 for n in a b; do
 	cp -p "$dir/key" "$dir/$n/key"
-	sed -i "s|^key_file.*|key_file = $dir/$n/key|; s/^interval.*/interval = 25ms/" "$dir/$n/vm1.conf"
+	sed -i "s|^key_file.*|key_file = $dir/$n/key|" "$dir/$n/vm1.conf"
 	printf '%s\n' "arbiter = witness" "witness_key = $dir/key" "link_timeout = 60s" >>"$dir/$n/vm1.conf"
 	up $n
 done

@@ -41,7 +41,7 @@ ctl a reload vm1 >"$dir/out"
 diff - "$dir/out" <<-END || fail "the changes are not listed rightly"
 vm1: reload: done
   memory: 2M -> 4M (at the next boot)
-  interval: 10ms -> 30ms (now)
+  interval: auto -> 30ms (now)
   cache: auto -> 8M (when remusd restarts)
 END
 until_is a interval_ms 30

@@ -16,7 +16,6 @@ refused() { # STATUS REGEX WORD...
 	cmp "$dir/a/vm1.conf" "$dir/before" || fail "a refusal has changed the file"
 }
 
-sed -i 's/^interval.*/interval = 50ms/' "$dir"/[ab]/vm1.conf
 configure "witness_key = $dir/wkey" "link_timeout = 5s" "heartbeat = 200ms" "output_timeout = 0"
 serve a
 serve b

@@ -63,8 +63,8 @@ ip link set va up
 ip -n "$other" addr add 192.0.2.2/24 dev vb
 ip -n "$other" link set vb up
 
-# The fake guest has no client here.  With the interval auto it would count as idle, and each step of a
-# test would wait most of a second for its checkpoint.
+# There are no witnesses, for the test takes the administrator's part; witnesses.sh adds them.
+# A test that counts resyncs lengthens link_timeout, for several tests share each processor.
 (umask 077; head -c 32 /dev/urandom >"$dir/key")
 for n in a b; do
 	mkdir "$dir/$n" "$dir/$n/run" "$dir/$n/state" "$dir/$n/ram"
@@ -78,7 +78,7 @@ for n in a b; do
 	run_dir = $dir/$n/run
 	state_dir = $dir/$n/state
 	ram_dir = $dir/$n/ram
-	interval = 10ms
+	interval = auto
 	END
 done
 

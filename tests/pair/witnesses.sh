@@ -39,7 +39,6 @@ configure() { printf '%s\n' "$@" | tee -a "$dir/a/vm1.conf" >>"$dir/b/vm1.conf";
 
 # The link's times suit a busy machine.
 use_witnesses() {
-	sed -i 's/^interval.*/interval = 50ms/' "$dir"/[ab]/vm1.conf
 	configure "arbiter = witness" "witness_key = $dir/wkey" "takeover = clients" \
 		"witness = w1 http://198.51.100.11:7071" "witness = w2 http://198.51.100.12:7071" \
 		"witness = w3 http://198.51.100.13:7071" "link_timeout = 2s" "heartbeat = 100ms" "$@"

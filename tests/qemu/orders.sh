@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# orders.sh - tiny_qemu.sh with order_guest.S as the guest, at the interval that users get.
+# orders.sh - tiny_qemu.sh with order_guest.S as the guest.
 #
 #   protected_guest ACCEL [LINE...]; order NODE NUMBER [WHERE WHAT]; starts_of NODE
 # shellcheck source=tests/qemu/tiny_qemu.sh
@@ -10,7 +10,6 @@ assemble_guest "$dir/firmware" "$(dirname "$0")/../qemu/order_guest.S"
 
 protected_guest() {
 	define "$@"
-	sed -i '/^interval/d' "$dir"/?/vm1.conf
 	pair
 	wait_for a state protected
 	counts a

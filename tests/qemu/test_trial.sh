@@ -5,7 +5,6 @@
 . "$(dirname "$0")/tiny_qemu.sh"
 
 define tcg
-sed -i '/^interval/d' "$dir"/?/vm1.conf
 # What the trial's QEMU does is up to another file, so that remusd sees no upgrade.
 sed -i "2i [[ \$* != *share=off* ]] || . $dir/trial" "$dir/b/qemu"
 # A host without room for the guest's memory a second time.

@@ -58,7 +58,7 @@ define() { # ACCEL [LINE...]
 	for n in a b; do
 		[ -e "$dir/$n/base" ] ||
 			grep -v '^driver\|^memory\|^interval' "$dir/$n/vm1.conf" >"$dir/$n/base"
-		printf '%s\n' "$(<"$dir/$n/base")" "memory = 16M" "nic = none" "interval = 50ms" \
+		printf '%s\n' "$(<"$dir/$n/base")" "memory = 16M" "nic = none" "interval = auto" \
 			"link_timeout = 60s" "qemu_binary = $dir/$n/qemu" "shutdown_timeout = 0" \
 			"qemu_arg = -bios $dir/firmware" "accel = $1" "${@:2}" >"$dir/$n/vm1.conf"
 		qemu_of $n
