@@ -83,13 +83,16 @@ cases_match() { # PATTERN NAME...
 	return 1
 }
 
-# $CASES_PASSED names those of an earlier run (progress.sh).  A lab that a case starts must not see it.
-cases_leave_passed() {
-	local name left=()
-	for name in "${CASES[@]}"; do
+# $CASES_PIECE is K/N, the Kth of N stretches of the cases (schedule.sh).  $CASES_PASSED names those of
+# an earlier run (progress.sh).  A lab that a case starts must see neither.
+cases_narrow() {
+	local name left=() piece=${CASES_PIECE:-1/1} from to
+	from=$((${#CASES[@]} * (${piece%/*} - 1) / ${piece#*/}))
+	to=$((${#CASES[@]} * ${piece%/*} / ${piece#*/}))
+	for name in "${CASES[@]:from:to-from}"; do
 		[[ " ${CASES_PASSED:-} " == *" $name "* ]] || left+=("$name")
 	done
-	unset CASES_PASSED
+	unset CASES_PASSED CASES_PIECE
 	[ ${#left[@]} -gt 0 ] || exit 0
 	CASES=("${left[@]}")
 }
@@ -127,7 +130,7 @@ cases_choose() {
 			cases_refuse "no case is left of '$pattern': name it exactly, or add --asked"
 	done
 	[ ${#CASES[@]} -gt 0 ] || cases_refuse "no case is left: name it exactly, or add --asked"
-	[ -n "$list" ] || { cases_leave_passed; return; }
+	[ -n "$list" ] || { cases_narrow; return; }
 	for name in "${CASES[@]}"; do
 		printf '%-20s %s\n' "$name" "${CASE_TITLE[$name]}"
 	done | sed 's/ *$//'

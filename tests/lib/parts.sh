@@ -22,10 +22,8 @@
 #   t_product           the labs of this part get that build with --all, or else $GCC_BUILD
 #   t_cases CMD...      run CMD, which prints "ok CASE ...", "not ok CASE: why" or
 #                       "skipped CASE: why" for each of its cases
-#   t_lab LAB ARG...    t_cases of tests/LAB/run; those in long_cases only with --long
-#   t_long_cases LAB    those, a line each; none with --long
-#   t_slow_scripts      the scripts in slow_tests, a line each; none with --long
-#   t_reference CMD...  t_run, t_cases or t_lab on Debian 13; see reference.sh
+#   t_slow_scripts      the scripts in slow_tests, a line each
+#   t_reference CMD...  t_run or t_cases on Debian 13; see reference.sh
 #   t_make_check DIR TARGET [ARG...]  `make TARGET`; every test in it counts
 #   t_make_words DIR VARIABLE         the words of a variable of the Makefile, a line each
 #   t_longest_first     sorts the tests that it reads by their times in the last run
@@ -38,16 +36,11 @@
 # keeps it out of --all.  $CHECK_ALL (also set in a slice), $CHECK_LONG and $CHECK_ONLY tell of those
 # options, and $CHECK_AS_CLONED of an everyday run in an unchanged clone.  A search for faults begins
 # at $CHECK_SEED, which is new in each slice and 1 otherwise.
-# `# runs: beside` and `# runs: idle` are explained in schedule.sh.
+# `# runs:` and `# pieces:` are explained in schedule.sh.
 
 . "${BASH_SOURCE[0]%/*}/progress.sh"
 . "${BASH_SOURCE[0]%/*}/skips.sh"
 . "${BASH_SOURCE[0]%/*}/reference.sh"
-
-# Of tests/cluster: the part last-copy runs these, and the part cluster does not.
-# shellcheck disable=SC2034
-LAST_COPY_CASES=(both_banned all_drained shutdown_in_sync last_replica last_copy_hangs cluster_stop
-	no_quorum previous_replica)
 
 t_log_seq=0
 T_JOBS=() # of t_beside: "PID LOG NAME", the oldest first
@@ -191,7 +184,7 @@ t_build_once() { # DIR [CONFIGURE-ARG...]
 # third more, but gcc then warns of other things.
 t_gcc_build() {
 	local how=(CFLAGS="-O2 -g1" --enable-werror)
-	[ -z "${CHECK_AS_CLONED:-}" ] || how=(CFLAGS="-Og -g1")
+	[ -z "${CHECK_AS_CLONED:-}" ] || how=(CFLAGS=-Og LDFLAGS="$(t_quick_linker)")
 	t_build_once "$GCC_BUILD" CC=gcc "${how[@]}" "${PRODUCT_CONFIGURE[@]}"
 }
 t_gcc_tests() {
@@ -276,21 +269,7 @@ t_cases() {
 	return "$rc"
 }
 
-t_long_cases() {
-	[ -n "${CHECK_LONG:-}" ] || awk -v lab="$1" '$1 == lab { print $2 }' "$SRC/tests/lib/long_cases"
-}
-
-t_slow_scripts() {
-	[ -n "${CHECK_LONG:-}" ] || grep '^tests/.*\.sh$' "$SRC/tests/lib/slow_tests"
-}
-
-t_lab() {
-	local name left_out=()
-	while read -r name; do
-		left_out+=(--except "$name")
-	done < <(t_long_cases "$1")
-	t_cases "$SRC/tests/$1/run" "${@:2}" "${left_out[@]}"
-}
+t_slow_scripts() { grep '^tests/.*\.sh$' "$SRC/tests/lib/slow_tests"; }
 
 t_make_words() {
 	# shellcheck disable=SC2016 # make's variable

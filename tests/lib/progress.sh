@@ -2,13 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # progress.sh - `tests/check --long` goes on where it was interrupted or has failed, also on another
-# commit.  A part that has passed is not run again, nor is a lab's case or a point of the sweep.
+# commit.  A part that has passed is not run again, nor is a lab's case.
 #
 # All of this does nothing without $CHECK_PROGRESS, a directory outside the checkout:
 #
 #   passed           NAME <tab> DATE <tab> $CHECK_COMMIT, a line each time that a case passes
 #   PART.results     the lines of $RESULTS of a part that has ended without a failure
-#   PART.CALL.cases  those of the cases that have passed in one call of t_cases; or the sweep's points
+#   PART.CALL.cases  those of the cases that have passed in one call of t_cases
 #
 #   progress_passed NAME      notes that it has passed now
 #   progress_list             when each case has last passed, and on which commit

@@ -5,8 +5,7 @@
 # its QEMU, libvirt, Pacemaker and pcs, and with a product that is built for its libraries.  On another system
 # that happens in a root of trixie.sh.  Sourced by parts.sh.
 #
-#   t_reference CMD...   CMD is t_run, t_cases or t_lab.  It runs on Debian 13, and with --long on
-#                        this machine's own system too.
+#   t_reference CMD...   CMD is t_run or t_cases, and runs on Debian 13
 #   t_reference_build    makes the root and the product, once in a run
 
 # shellcheck source=tests/lib/trixie.sh
@@ -18,7 +17,7 @@ is_reference() { grep -qsx VERSION_CODENAME=trixie /etc/os-release; }
 # directory of all runs' logs, because this run's exists only after a failure.
 reference_exec() {
 	local name settings=() logs
-	for name in CASES_PASSED REMUS_LOGS REMUS_KEEP REMUS_SLOW SAVES; do
+	for name in CASES_{PASSED,PIECE} REMUS_{LOGS,KEEP,SLOW} CLOCK_SECONDS SAVES SEED SOAK_SEED; do
 		[ -z "${!name:-}" ] || settings+=("$name=${!name}")
 	done
 	logs=$(dirname "${REMUS_LOGS%/*}")
@@ -46,15 +45,11 @@ t_reference_build() {
 }
 
 t_reference() {
-	local rc=0
 	if is_reference; then
 		"$@"
 		return
 	fi
 	t_reference_build || return
 	machine_lock shared # a lab in the root has another cache, and so another lock
-	# DEBIAN tells the two runs apart in the record of --long (progress.sh).
-	T_THERE=reference_exec DEBIAN=13 "$@" || rc=$?
-	[ -z "${CHECK_LONG:-}" ] || "$@" || rc=$?
-	return "$rc"
+	T_THERE=reference_exec "$@"
 }

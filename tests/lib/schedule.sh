@@ -8,6 +8,8 @@
 #                      counts, and nothing after that.  An idle part then takes a lab's place in its
 #                      turn, for beside all labs it would get no time.
 #   schedule_order SEED FILE...   prints them in that seed's order, a line each
+#   schedule_pieces DIR FILE...   prints them, a line each; in place of a part with pieces, the links
+#                      that it makes to it in DIR
 #
 # A line in the head of a part says what it bears:
 #
@@ -15,6 +17,8 @@
 #                      works: LABS_AT_ONCE of them run beside each other
 #   # runs: idle       it computes and has no clock: one at a time has the
 #                      processor time that all others leave
+#   # pieces: N        it is N parts, NAME.1 and so on, each with a stretch of its lab's cases: a
+#                      slice then reaches every case, and a long run has no lab that outlasts all others
 #
 # Beside any other part run only idle ones.  Parts begin in the given order, so the
 # longest lab has the lowest number; the idle ones begin with the first of all.
@@ -33,6 +37,7 @@ IDLE_MAY_RUN=
 
 part_name() { local n=${1##*/}; n=${n%.sh}; echo "${n#*-}"; }
 part_title() { sed -n '3s/^# *//p' "$1"; }
+part_pieces() { sed -n 's/^# pieces: //p' "$1"; }
 part_kind() { sed -n 's/^# runs: //p' "$1"; }
 
 # shellcheck disable=SC2016 # expands in the part's own process
@@ -52,6 +57,20 @@ schedule_order() {
 	for file in "${@:2}"; do
 		printf '%s\t%s\n' "$(sha256sum <<<"$1 $(part_name "$file")")" "$file"
 	done | LC_ALL=C sort | cut -f 2
+}
+
+schedule_pieces() {
+	local file pieces k link
+	for file in "${@:2}"; do
+		pieces=$(part_pieces "$file")
+		[ -n "$pieces" ] || echo "$file"
+		for ((k = 1; k <= ${pieces:-0}; k++)); do
+			link=$1/${file##*/}
+			link=${link%.sh}.$k.sh
+			ln -s "$file" "$link"
+			echo "$link"
+		done
+	done
 }
 
 schedule_is_over() { [[ -n ${SCHEDULE_ENDS:-} && $SECONDS -ge $SCHEDULE_ENDS ]]; }
@@ -78,6 +97,8 @@ part_begin() { # FILE KIND [held]
 	local run=(bash -euo pipefail -c "$PART_SCRIPT" "$SRC/tests" "$1")
 	name=$(part_name "$1")
 	local -x PART=$name PART_DIR=$CHECK_DIR/$name PART_IS_IDLE='' REMUS_LOGS=$REMUS_LOGS/$name
+	local -x CASES_PIECE=
+	[[ $name != *.* ]] || CASES_PIECE=${name#*.}/$(part_pieces "$1")
 	PART_KIND[$name]=$2
 	PART_BEGAN[$name]=$SECONDS
 	printf '== %s: %s\n' "$name" "$(part_title "$1")" >"$CHECK_DIR/$name.out"

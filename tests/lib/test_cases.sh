@@ -41,6 +41,9 @@ UNTRUE=1 gives 1 'not ok good: runner_case: not true: . -z' run good
 gives 0 'ok slow.*1 passed, 0 failed$' run slow
 gives 0 'ok good.*ok slow.*2 passed' run --asked --except bad --except 'l*'
 gives 0 '^good +All is well.bad.lacking.slow$' run --list
+pieces() { for k in 1 2 3; do CASES_PIECE=$k/3 run --asked || :; done | grep -oE '^(not ok|ok|skipped) [a-z]+' | xargs; }
+gives 0 '^ok good not ok bad skipped lacking ok slow$' pieces
+CASES_PIECE=1/3 gives 0 '1 passed, 0 failed$' run --asked
 gives 2 "no case is left" run 's*'
 gives 2 "no case is left of 's" run good 's*'
 gives 2 "no case 'god'" run good god

@@ -220,6 +220,15 @@ order() { schedule_order "$1" "$2"/1-{a..z}.sh | sed 's/.*1-\(.\).sh/\1/' | tr -
 [ "$(order one /here)" != "$(order two /here)" ] || complain "two seeds have one order"
 [ "$(order one /here | grep -o . | sort | xargs)" = "$(echo {a..z})" ] || complain "a part is lost"
 
+# ---- the pieces of a lab ----
+begin
+part 1-lab beside <<<$'# pieces: 3\nt_run "$CASES_PIECE" true'
+part 2-whole beside <<<'t_run "all$CASES_PIECE" true'
+mapfile -t pieces < <(schedule_pieces "$MARKS" "$parts"/*.sh)
+(cleanups_begin && schedule "${pieces[@]}") >"$CHECK_DIR/shown" 2>&1
+[ "$(cut -f 2 "$RESULTS" | sort | paste -sd ,)" = "lab.1: 1/3,lab.2: 2/3,lab.3: 3/3,whole: all" ] ||
+	complain "the pieces: $(cat "$RESULTS")"
+
 # ---- a long run goes on where it was, and remembers the commits ----
 begin
 export CHECK_PROGRESS=$CHECK_DIR/long CHECK_COMMIT=first

@@ -11,6 +11,6 @@ export REMUS_POLL_BUILD=$GCC_BUILD
 # The part simulations runs the simulations at full length, and BROKEN_SH.  The part unsanitized has
 # the slow scripts.
 export REMUS_SIM_SHORT=1
-left_out=$(t_make_words "$SANITIZED_BUILD" BROKEN_SH && t_long_cases check && t_slow_scripts)
+left_out=$(t_make_words "$SANITIZED_BUILD" BROKEN_SH && t_slow_scripts)
 tests=$(t_make_words "$SANITIZED_BUILD" TESTS | grep -vxF "$left_out" | xargs)
 t_make_check "$SANITIZED_BUILD" check TESTS="$tests"

@@ -1,14 +1,16 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# a fixed sample of the sweep: remusd's calls fail or wait, its helpers are stopped or killed, and pairs of these
+# a sample of the sweep: remusd's calls fail or wait, its helpers are stopped or killed, and pairs of these
 # when: all
 
 packages_need lab
 t_gcc_build || exit 1
 t_run "the judge" python3 -B "$SRC/tests/sweep/test_judge.py" "$GCC_BUILD" || :
-t_run "fake guest" "$SRC/tests/sweep/run" --build "$GCC_BUILD" --sample 80 --pairs 50 replicated shared || :
+times=$((${CHECK_LONG:-0} ? 4 : 1))
+t_run "fake guest" "$SRC/tests/sweep/run" --build "$GCC_BUILD" --seed "$CHECK_SEED" --sample $((80 * times)) \
+	--pairs $((50 * times)) replicated shared || :
 t_last_line
-t_run QEMU "$SRC/tests/sweep/run" --build "$GCC_BUILD" --sample 20 qemu/move || :
+t_run QEMU "$SRC/tests/sweep/run" --build "$GCC_BUILD" --seed "$CHECK_SEED" --sample $((20 * times)) qemu/move || :
 t_last_line
 t_run "points that have found faults" "$SRC/tests/sweep/run" --build "$GCC_BUILD" \
 	'shared/move/backup/*/store-kill' 'shared/keep-alone/primary/*/store-kill' \

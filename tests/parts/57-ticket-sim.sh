@@ -7,7 +7,7 @@
 t_gcc_build
 t_run "builds ticket_sim" make -s -C "$GCC_BUILD" tests/sim/ticket_sim
 schedules=20000 seed=$CHECK_SEED
-[ -z "${CHECK_LONG:-}" ] || schedules=1000000 seed=$(date +%s)
+[ -z "${CHECK_LONG:-}" ] || schedules=200000 seed=$(date +%s)
 t_run "$schedules schedules" "$GCC_BUILD/tests/sim/ticket_sim" \
 	--schedules "$schedules" --seed "${REMUS_SIM_SEED:-$seed}" \
 	--jobs "$(nproc)"

@@ -3,11 +3,11 @@
 # ocf:remus:vm under a real corosync, pacemaker and pcs; hosts fail
 # when: all
 # runs: beside
+# pieces: 36
 
 # Other parts have these.
-others=(--except 'w_*' --except 't_*' --except 'qdevice_*' --except 'fence_*' --except host_crash --except adopt
-	--except 'systemd*' --except 'debian*' --except five_nodes --except many_guests)
-for name in "${LAST_COPY_CASES[@]}"; do
+others=()
+for name in host_crash adopt 'upgrade*' 'systemd*' 'debian*' five_nodes many_guests 'soak*' overload; do
 	others+=(--except "$name")
 done
-t_reference t_lab cluster ${CHECK_LONG:+--all} "${others[@]}" --except 'upgrade*'
+t_reference t_cases "$SRC/tests/cluster/run" --asked ${CHECK_LONG:+--all --long} "${others[@]}"

@@ -4,4 +4,4 @@
 # when: all
 # runs: beside
 
-t_reference t_run "remus-libvirt" "$SRC/tests/libvirt/run"
+t_reference t_run "remus-libvirt" "$SRC/tests/libvirt/run" --long

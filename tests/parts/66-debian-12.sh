@@ -3,7 +3,6 @@
 # the cluster on this machine's own system: adopt, and the upgrade from releases that were built for it
 # when: all
 # runs: beside
+# pieces: 4
 
-cases=('upgrade*')
-[ -n "${CHECK_LONG:-}" ] || cases+=(scores_lost adopt) # with --long, other parts run them here
-t_lab cluster "${cases[@]}"
+t_cases "$SRC/tests/cluster/run" scores_lost 'upgrade*' adopt

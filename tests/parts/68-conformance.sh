@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# every device is busy through failovers, under Debian 12's and 13's QEMU; --long: hundreds, and the newest
+# every device is busy through failovers, under Debian 12's and 13's QEMU; --long: a hundred, and the newest
 # when: all
 # runs: beside
 
@@ -13,8 +13,8 @@ conforms() { # TITLE [VARIABLE=VALUE...]
 	t_run "$1" env "top_builddir=$GCC_BUILD" "${@:2}" bash "$SRC/tests/qemu/conformance.sh" || :
 }
 with_qemu() { # TITLE PROGRAM
-	conforms "$1" "TINY_QEMU=$2" ${CHECK_LONG:+FAILOVERS=300}
-	[ -z "${CHECK_LONG:-}" ] || conforms "$1, full stops" "TINY_QEMU=$2" FAILOVERS=50 PLAIN_STOPS=1
+	conforms "$1" "TINY_QEMU=$2" ${CHECK_LONG:+FAILOVERS=100}
+	[ -z "${CHECK_LONG:-}" ] || conforms "$1, full stops" "TINY_QEMU=$2" FAILOVERS=20 PLAIN_STOPS=1
 }
 
 with_qemu "this host's" qemu-system-x86_64

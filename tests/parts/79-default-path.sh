@@ -3,4 +3,4 @@
 # what users get: README's adopt, with witnesses, the guard and all defaults; a cord, a move, export
 # when: core
 
-t_reference t_lab cluster adopt
+t_reference t_cases "$SRC/tests/cluster/run" adopt

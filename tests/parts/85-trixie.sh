@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# a fresh Debian 13: README's two commands, the tutorial, and its Pacemaker, pcs and libvirt
+# a fresh Debian 13: README's two commands
 # when: long
 
 # shellcheck source=/dev/null
@@ -12,7 +12,4 @@ there() { trixie_exec "$TRIXIE_SHARE" "$@"; }
 t_run "a root with nothing but apt" trixie_make "$PART_DIR" apt trixie mount ca-certificates
 t_run "a clone" git clone -q "$REMUS_CHECKOUT" "$TRIXIE_SHARE"
 t_run "tests/demo" there tests/demo || :
-t_run "the tutorial and adopt" there tests/cluster/run --asked tutorial adopt || :
-t_run "the view" there tests/libvirt/run --long || :
-t_run "tests/check" there tests/check || :
-t_run "all of make check" there tests/check --only sanitize
+t_run "tests/check" there tests/check

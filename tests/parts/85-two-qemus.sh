@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # a guest between this QEMU and those of Debian 13 and its backports
-# when: long
+# when: all
+# runs: beside
 
 # shellcheck source=/dev/null
 . "$SRC/tests/lib/trixie.sh"
@@ -22,6 +23,7 @@ for suite in trixie trixie-backports; do
 	export OTHER_QEMU=$TRIXIE_QEMU
 	t_run "driver beside QEMU of $suite" between_qemus || :
 	t_run "guests beside QEMU of $suite" "$SRC/tests/e2e/run" versions || :
-	t_run "short pauses of QEMU of $suite" "$SRC/tests/e2e/run" saves || :
-	t_run "recovery under QEMU of $suite" "$SRC/tests/e2e/run" 'recovery*' || :
 done
+# The part e2e runs these under Debian 13's QEMU.
+t_run "short pauses of QEMU of $suite" "$SRC/tests/e2e/run" saves || :
+t_run "recovery under QEMU of $suite" "$SRC/tests/e2e/run" 'recovery*' || :

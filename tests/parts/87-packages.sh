@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # packages: built, looked at by lintian and rpmlint, and installed in a fresh Debian 12 and 13
-# when: long
+# when: all
 
 # shellcheck source=/dev/null
 . "$SRC/tests/lib/trixie.sh"

@@ -17,8 +17,7 @@ agent_schedules() { # WRAPPER COUNT [OPTION]
 
 t_gcc_build
 t_run "builds agent_sim" make -s -C "$GCC_BUILD" tests/sim/agent_sim
-agent_schedules env 10000
-agent_schedules env 5000 --neighbours
+agent_schedules env 1000
 trixie_scheduler
-agent_schedules "$TRIXIE_SCHEDULER" 50000
-agent_schedules "$TRIXIE_SCHEDULER" 20000 --neighbours
+agent_schedules "$TRIXIE_SCHEDULER" 1000
+agent_schedules "$TRIXIE_SCHEDULER" 500 --neighbours

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # a trial that never ends takes "protected" away, after three minutes
-# when: long
+# when: all
 # runs: beside
 
 packages_need lab

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# tests/sweep/Makefile.inc - the parts "sweep" and "sweep-all" of tests/check run it.
+# tests/sweep/Makefile.inc - the part "sweep" of tests/check runs it.
 
 EXTRA_DIST += \
 	tests/sweep/crashes.py \
