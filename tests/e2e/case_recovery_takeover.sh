@@ -3,6 +3,7 @@
 #
 # A server meets a memory error, and its host dies before anything is done: the other host has
 # the fault in its epoch, and deals with it.
+export WITNESSED= # the case freezes the primary, and may thaw it again
 
 # shellcheck source=/dev/null
 . "$TESTS_DIR/e2e/recovery.sh"

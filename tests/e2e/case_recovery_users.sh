@@ -4,6 +4,7 @@
 #
 # Twenty users keep their connections to a server through three takeovers: before a fault, while
 # the guest stands at one, and after one.  The VM has two vCPUs and short pauses.
+export WITNESSED= # the case freezes the primary, and may thaw it again
 
 # shellcheck source=/dev/null
 . "$TESTS_DIR/e2e/recovery.sh"

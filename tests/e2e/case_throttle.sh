@@ -4,9 +4,8 @@
 # A link that is slower than the guest writes: checkpoints come less often, the
 # pause does not wait for the link, memory does not grow, and a failover in the
 # middle of it loses nothing.
-export VM_LOAD=2000,4
-# The first epochs after the link has narrowed take longer than witnesses would let output wait.
-pair_up compression=off output_timeout=5s
+export VM_LOAD=2000,1 # two epochs have to pass the narrow link within output_timeout
+pair_up compression=off
 client_begin
 client_goes_on
 sleep 2

@@ -98,6 +98,8 @@ case_c_dead_remusd() {
 	trio_cluster alpha beta
 	web_is_adopted
 	property_set maintenance-mode true
+	# The agent's watcher has the lock open too, and must not tell Pacemaker before its own end.
+	on_each fuser -s -k -STOP /run/remus/web.lock
 	on_each fuser -s -k /run/remus/web.lock
 	ctl_says alpha 1 'no node reports the guest' reconcile -t 3
 }
