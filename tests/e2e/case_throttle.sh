@@ -4,8 +4,9 @@
 # A link that is slower than the guest writes: checkpoints come less often, the
 # pause does not wait for the link, memory does not grow, and a failover in the
 # middle of it loses nothing.
-export VM_LOAD=2000,1 # two epochs have to pass the narrow link within output_timeout
-pair_up compression=off
+export VM_LOAD=2000,4
+# Replies wait for seconds on this link, for which the primary would drop its backup.
+pair_up compression=off output_timeout=0
 client_begin
 client_goes_on
 sleep 2
