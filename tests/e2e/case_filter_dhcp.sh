@@ -4,6 +4,7 @@
 # Two NICs with filters: one has its address as a parameter, and one snoops DHCP.  The second is mute
 # without a lease, keeps its lease over a crash of remusd and a failover, and loses it when it expires.
 # seconds: 600
+export WITNESSED= # they would move the guest when its remusd crashes
 # shellcheck source=tests/e2e/nwfilter.sh
 . "$TESTS_DIR/e2e/nwfilter.sh"
 
