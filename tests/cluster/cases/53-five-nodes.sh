@@ -122,7 +122,9 @@ ten_machines() {
 		vm=vm$i
 		VMS+=("$vm")
 		VM_ADDR[$vm]=10.77.2.$((9 + i)) VM_PORT[$vm]=$((7069 + i))
-		vm_files "$vm" # no witnesses, for a majority of the nodes is lost
+		# Ten emulated guests saturate two processors with the default times.  There are no
+		# witnesses, for a majority of the nodes is lost.
+		vm_files "$vm" "interval = 1s" "link_timeout = 5s"
 		vm_on_all "$vm"
 		on alpha pcs resource create "$vm" ocf:remus:vm "config=/etc/remus/$vm.conf" \
 			promotable notify=true interleave=true clone-max=2
