@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # when: asked
+# seconds: 900
 #
 # Every bug of both servers, in a protected VM with two vCPUs and short pauses.  The user who meets
 # a bug gets the answer in tests/recovery/outcomes, under TCG and under KVM.
