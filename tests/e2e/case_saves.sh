@@ -69,8 +69,11 @@ steady_load() {
 }
 
 server_image "${SCSI_DRIVERS[@]}"
-PAIR_PREPARE=prepare pair_up "${SERVER_LINES[@]}" "spare_ports = 1" "link_timeout = 20s" \
-	"disk = $LIB/scsi.img bus=scsi" "output_timeout = 0" "qemu_binary = $E2E_TMP/qemu"
+# With less memory the initramfs does not hold all drivers of Debian 12.  Each pause is long, for
+# QEMU saves twice.
+VM_MEMORY=192M PAIR_PREPARE=prepare pair_up "${SERVER_LINES[@]}" "spare_ports = 1" \
+	"link_timeout = 20s" "disk = $LIB/scsi.img bus=scsi" "output_timeout = 0" \
+	"qemu_binary = $E2E_TMP/qemu"
 node_service alpha
 node_service beta
 [ -z "${SAVES:-}" ] || must alpha set "$VM" interval=5

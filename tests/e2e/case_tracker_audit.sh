@@ -18,6 +18,7 @@ pauses_above() {
 	[ "$pauses" -gt "$1" ]
 }
 
+# Each pause is long, for all memory is compared.
 pair_up "tracker = ${TRACKER:-auto}" "link_timeout = 30s"
 tracker=$(get alpha .tracker)
 client_begin
