@@ -103,7 +103,8 @@ def meet(at, bug):
         return False, 'the server is gone: %s' % e
     if before.ask('set before 1') != 'ok':
         return False, 'the server did not answer before'
-    victim.socket.settimeout(120)  # an endless loop takes dozens of faults, slow ones on a busy host
+    # An endless loop takes dozens of faults, and each is slow on a busy host.
+    victim.socket.settimeout(120)
     told = victim.ask('bug ' + bug) or ('connection closed' if victim.closed else 'no answer')
     if before.ask('get before') != '1':
         return False, told
