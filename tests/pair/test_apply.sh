@@ -125,12 +125,12 @@ both_have vm1.conf "$dir/live"
 echo "-- edit begins with the wanted text"
 VISUAL="sed -i /^interval/s/50ms/60ms/" TMPDIR=$dir does a edit vm1
 grep -q 4M "$dir/b/vm1.conf.next" && [ "$(value b interval_ms)" = 60 ] || fail "$out"
-for script in s/4M/8M/ 1acpus=2; do
+for script in /^memory/s/4M/8M/ 1acpus=2; do
 	VISUAL="sed -i '$script'" TMPDIR=$dir does a edit vm1 --json
 	[[ $out == *'"notes": []'* ]] || fail "a false alarm: $out"
 done
 grep -q 8M "$dir/b/vm1.conf.next" || fail "edit has withdrawn a pending change"
-VISUAL="sed -i 's/8M/4M/; /^cpus/d'" TMPDIR=$dir does a edit vm1
+VISUAL="sed -i '/^memory/s/8M/4M/; /^cpus/d'" TMPDIR=$dir does a edit vm1
 says 'the next boot keeps cpus = 1, and no longer gets 2'
 VISUAL="sed -i /^interval/s/60ms/never/" TMPDIR=$dir refuses a "your text is in $dir/vm1" edit vm1
 VISUAL=false TMPDIR=$dir refuses a 'the editor has failed' edit vm1

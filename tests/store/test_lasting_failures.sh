@@ -4,6 +4,8 @@
 # shellcheck source=tests/store/store_nbdkit.sh
 . "$(dirname "$0")/store_nbdkit.sh"
 
+# Each write has to reach the backup before the next step, and no client's reply asks for a checkpoint.
+sed -i 's/^interval.*/interval = 10ms/' "$dir"/[ab]/vm1.conf
 mkdir "$dir/bin"
 "${CC:-gcc}" -D_GNU_SOURCE -shared -fPIC -o "$dir/bin/eio.so" "$(dirname "$0")/../lib/eio.c" -ldl
 for n in a b; do
