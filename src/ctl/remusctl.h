@@ -213,10 +213,11 @@ enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes);
 /* ---- own_store.c ---- */
 
 /* Applies the journal and checks the disks, as a store does when it starts.  They are not shared,
- * and no remusd runs.  0, or -errno with a line. */
+ * and no remusd runs.  With `for_use` the files then have what the summary says, also after a resync
+ * that was cut.  0, or -errno with a line. */
 struct disk_summary;
-int ctl_disks_summary(const struct vm_config *cfg, struct disk_summary *out, char *err,
-		      size_t err_bytes);
+int ctl_disks_summary(const struct vm_config *cfg, bool for_use, struct disk_summary *out,
+		      char *err, size_t err_bytes);
 
 /* ---- remusctl_schedule.c ---- */
 

@@ -36,6 +36,8 @@ STORE_SOURCES = \
 	src/store/store_retain.h \
 	src/store/store_snapshot.c \
 	src/store/store_source.c \
+	src/store/store_undo.c \
+	src/store/store_undo.h \
 	src/store/change/new_note.c \
 	src/store/change/new_note.h \
 	src/store/change/store_members.c \
@@ -121,6 +123,8 @@ STORE_SOURCES = \
 	src/store/link/store_shared.h \
 	src/store/link/todo.c \
 	src/store/link/todo.h \
+	src/store/link/undo.c \
+	src/store/link/undo.h \
 	src/store/plugin/store_control.c \
 	src/store/plugin/store_control.h \
 	src/store/plugin/store_socket.c \

@@ -151,6 +151,9 @@ int store_finish(struct store *s);
 int store_rest(const struct store *s);
 /* Writes back what the disks have got so far.  Whoever needs a failure learns of it too. */
 int store_sync(struct store *s);
+/* If a resync was cut, and the older disks stand in (store_undo.h), they come back now.  It may take
+ * as long as that resync has.  store_accept() and store_name_source() begin with this. */
+[[nodiscard]] int store_bring_back(struct store *s);
 /* The guest is about to boot from disks that are new, or that were found changed at the start.
  * `peers_content`: the backup's new disks that are not blank, if known; see guard_narrow_origin().
  * -ESTALE: they are in another condition; -EUCLEAN: torn. */
@@ -178,7 +181,7 @@ struct store_status {
 	/* -errno of the journal or a disk: of epochs, tried again each second, of the newest
 	 * write or flush that went through, or of a read within the last minute. */
 	int failed;
-	bool whole; /* no: in the middle of a copy */
+	bool whole; /* no: a copy is under way, or was cut and cannot be undone */
 	uint64_t differs; /* bytes that the other node may lack, about */
 	enum store_link_state link;
 };

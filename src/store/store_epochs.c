@@ -465,13 +465,15 @@ static uint64_t differs(struct store *s)
 void store_status(struct store *s, struct store_status *out)
 {
 	uint64_t bytes = differs(s);
+	struct disk_summary seen;
 
 	pthread_rwlock_rdlock(&s->epochs.lock);
 	*out = s->epochs.at;
 	out->mode = s->epochs.mode;
 	out->room = held_state(s->epochs.held);
 	held_use(s->epochs.held, &out->use);
-	out->whole = s->epochs.whole || store_is_empty(s);
+	out->whole = s->epochs.whole || store_is_empty(s) ||
+		     (s->epochs.link == NULL && store_summary(s, &seen) && !seen.torn);
 	out->link = s->epochs.link_state;
 	pthread_rwlock_unlock(&s->epochs.lock);
 	out->differs = bytes;

@@ -15,6 +15,7 @@
 #include "store_peer.h"
 #include "store_priv.h"
 #include "store_retain.h"
+#include "store_undo.h"
 #include "util.h"
 #include "verify.h"
 
@@ -120,6 +121,8 @@ static int open_own(struct store *s, int dir)
 		rc = make_or_grow(&s->formers_file, dir, "formers", formers_file_bytes(&formers));
 	if (rc == 0)
 		rc = disk_file_make(&s->pair_file, dir, "pair", PAIR_BYTES);
+	if (rc == 0)
+		rc = disk_file_make(&s->undo_file, dir, "undo", UNDO_BLOCK);
 	return rc == 0 ? open_spill(s, dir) : rc;
 }
 
@@ -216,6 +219,7 @@ static int open_backing(struct store *s, int dir)
 		.lazy = s->config.lazy,
 		.shared = s->config.shared,
 	};
+	const struct store_file undo = own(s, &s->undo_file);
 	int rc;
 
 	if (s->journal.bytes < JOURNAL_BYTES_MIN)
@@ -233,7 +237,10 @@ static int open_backing(struct store *s, int dir)
 	for (unsigned int i = 0; i < c.disks; i++)
 		c.disk[i] = store_backing_disk(s, i, s->disk[i].bytes);
 	rc = backing_open(&s->disks.backing, &c);
-	return rc != 0 || s->config.shared ? rc : check_disks(s);
+	if (rc != 0 || s->config.shared)
+		return rc;
+	rc = check_disks(s);
+	return rc == 0 ? store_undo_open(s, &undo, s->undo_file.bytes) : rc;
 }
 
 static int open_all(struct store *s, char *err, size_t err_bytes)
@@ -298,6 +305,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	if (c->shared)
 		s->config.formers = 0;
 	s->journal.fd = s->spill.fd = s->pair_file.fd = s->formers_file.fd = -1;
+	s->undo_file.fd = -1;
 	s->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		s->disk[i].fd = s->map[i].fd = -1;
@@ -362,6 +370,7 @@ void store_close(struct store *s)
 	if (s->reading.bell >= 0)
 		close(s->reading.bell);
 	held_free(s->epochs.held);
+	undo_close(s->disks.undo);
 	backing_close(s->disks.backing);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++) {
 		disk_file_close(&s->disk[i]);
@@ -371,6 +380,7 @@ void store_close(struct store *s)
 	disk_file_close(&s->spill);
 	disk_file_close(&s->pair_file);
 	disk_file_close(&s->formers_file);
+	disk_file_close(&s->undo_file);
 	if (s->news >= 0)
 		close(s->news);
 	pthread_cond_destroy(&s->wake.done);

@@ -8,6 +8,7 @@
  *	store_epochs.c	what remusd asks for
  *	store_open.c	its files
  *	store_guard.c	whether another program changes them; store_source.c: accepting that
+ *	store_undo.c	the older disks during a resync
  *	store_snapshot.c an image of a disk
  *	store_link.c	a link's socket; _send.c, _stream.c and _copy.c the primary's, _take.c the backup's
  *	store_formers.c	former copies, from the primary to the backup
@@ -45,12 +46,13 @@
 struct link;
 struct store_new;
 struct store_peer;
+struct undo;
 struct verifier;
 
 struct store {
 	struct store_config config;
 	struct disk_file disk[HELD_DISKS_MAX], map[HELD_DISKS_MAX], journal, spill,
-		pair_file, formers_file;
+		pair_file, formers_file, undo_file;
 	uint64_t region_bytes;
 	struct snapshot snapshot[HELD_DISKS_MAX]; /* in front of the disks */
 	struct disk_identity identity[HELD_DISKS_MAX];
@@ -114,6 +116,7 @@ struct store {
 		struct backing *backing;
 		bool half; /* an epoch was written to the disks in part */
 		struct pair pair;
+		struct undo *undo; /* NULL: the disks are shared */
 		uint64_t paired; /* `first`, once the maps were cleared for it */
 		uint64_t copied; /* a backup's first epoch, while its maps have the copy's marks */
 		uint64_t confirmed, confirmed_ms, tidied_ms;
@@ -168,6 +171,8 @@ struct store {
 		unsigned int waiting;
 		_Atomic int settle_waiters;
 		int failed; /* the error of the thread that writes */
+		bool has_older; /* store_undo_stand_in() */
+		struct disk_summary older;
 	} wake;
 };
 
@@ -208,6 +213,9 @@ int store_check_progress(struct store *s);
 /* `accepting`, `disks`, and `epochs` for writing. */
 void store_lock_all(struct store *s);
 void store_unlock_all(struct store *s);
+/* Torn disks are whole again without an epoch, and a guest may boot from them.  `disks` is held, and
+ * `epochs` for writing. */
+[[nodiscard]] int store_mark_whole(struct store *s);
 /* Before the guest writes without a backup.  `marks` is held, or `epochs` for writing. */
 int store_depart(struct store *s);
 /* The disks are not what the guest, its epochs and the maps assume. */

@@ -141,6 +141,9 @@ static int add_all(struct store *s, struct images *v, const struct store_image *
 		return set_err(err, err_bytes, -EROFS,
 			       "the guest does not run here, and the other node may write to "
 			       "these disks: take the snapshot there");
+	if (st.link == STORE_LINK_NONE && (rc = store_bring_back(s)) != 0)
+		return set_err(err, err_bytes, rc, "cannot bring back the older disks: %s",
+			       strerror(-rc));
 	for (unsigned int i = 0; rc == 0 && i < images; i++)
 		rc = add(s, v, &image[i], err, err_bytes);
 	/* Clients have seen what is committed, and the disks may be behind the journal. */

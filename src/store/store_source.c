@@ -5,6 +5,7 @@
 
 #include "pairing.h"
 #include "store_priv.h"
+#include "store_undo.h"
 #include "util.h"
 #include "verify.h"
 
@@ -17,6 +18,7 @@ bool store_summary(struct store *s, struct disk_summary *out)
 	out->progress = backing_progress(s->disks.backing);
 	out->torn = !s->epochs.whole;
 	out->unrecovered = s->accepting.foreign && s->accepting.journal_waits;
+	store_undo_stand_in(s, out);
 	return true;
 }
 
@@ -179,11 +181,23 @@ void store_unlock_all(struct store *s)
 	pthread_mutex_unlock(&s->accepting.lock);
 }
 
+int store_bring_back(struct store *s)
+{
+	int rc;
+
+	pthread_mutex_lock(&s->accepting.lock);
+	rc = store_undo_restore(s);
+	pthread_mutex_unlock(&s->accepting.lock);
+	return rc;
+}
+
 int store_accept(struct store *s, uint32_t peers_content)
 {
 	struct disk_summary now;
 	int rc = s->guard == nullptr ? 0 : guard_narrow_origin(s->guard, peers_content);
 
+	if (rc == 0)
+		rc = store_bring_back(s);
 	if (rc != 0)
 		return rc;
 	store_lock_all(s);
@@ -211,14 +225,39 @@ static uint64_t naming_time(const struct store *s, uint64_t peer_changed_ms)
 	       1;
 }
 
+int store_mark_whole(struct store *s)
+{
+	const int rc = pair_note(&s->disks.pair, s->disks.pair.id, 0, true);
+
+	if (rc != 0)
+		return rc;
+	store_close_valve(s);
+	s->epochs.mode = STORE_THROUGH;
+	s->epochs.whole = s->epochs.anew = true;
+	s->marks.departed = false;
+	s->disks.paired = 0;
+	return store_undo_end(s);
+}
+
 int store_name_source(struct store *s, uint64_t peer_changed_ms)
 {
 	int rc = s->guard == NULL ? -EOPNOTSUPP : guard_check(s->guard);
+	bool came_back;
 
-	store_lock_all(s);
+	pthread_mutex_lock(&s->accepting.lock);
 	if (rc == 0)
-		rc = s->epochs.whole ? accept_disks(s, true, naming_time(s, peer_changed_ms)) :
-				       -EUCLEAN;
+		rc = store_undo_restore(s);
+	if (rc == 0)
+		rc = store_undo_restore_foreign(s);
+	came_back = rc == 1;
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	if (rc == 0 && !s->epochs.whole)
+		rc = -EUCLEAN;
+	if (rc >= 0)
+		rc = accept_disks(s, true, naming_time(s, peer_changed_ms));
+	if (rc == 0 && came_back)
+		rc = store_mark_whole(s);
 	store_unlock_all(s);
 	return rc == 0 ? verify_note_named(s) : rc;
 }
@@ -228,9 +267,7 @@ static uint32_t torn_disks(const struct store *s)
 {
 	if (s->epochs.whole)
 		return 0;
-	return s->disks.pair.id == 0 && s->disks.pair.offered >> 32 == PAIR_RESTORING >> 32 ?
-		       (uint32_t)s->disks.pair.offered :
-		       UINT32_MAX;
+	return pair_is_restoring(&s->disks.pair) ? (uint32_t)s->disks.pair.offered : UINT32_MAX;
 }
 
 int store_restore_begin(struct store *s, uint32_t disks)
@@ -241,6 +278,9 @@ int store_restore_begin(struct store *s, uint32_t disks)
 
 	for (unsigned int i = 0; i < s->config.disks; i++)
 		others |= (uint32_t)store_has_disk(s, i) << i & ~disks;
+	rc = others == 0 ? 0 : store_bring_back(s);
+	if (rc != 0)
+		return rc;
 	store_lock_all(s);
 	if (!store_summary(s, &now))
 		rc = -EOPNOTSUPP;
@@ -249,6 +289,8 @@ int store_restore_begin(struct store *s, uint32_t disks)
 	else
 		rc = pair_note(&s->disks.pair, 0, PAIR_RESTORING | disks, false);
 	s->epochs.whole = s->disks.pair.whole;
+	if (rc == 0)
+		rc = store_undo_end(s);
 	/* The next store may take a restored device for the old one, and apply the journal. */
 	if (rc == 0 && s->accepting.foreign)
 		rc = store_recover(s);
@@ -267,8 +309,7 @@ int store_restore_end(struct store *s)
 	if (rc == 0)
 		rc = accept_disks(s, false, naming_time(s, 0));
 	if (rc == 0)
-		rc = pair_note(&s->disks.pair, 0, 0, true);
-	s->epochs.whole = s->disks.pair.whole;
+		rc = store_mark_whole(s);
 	store_unlock_all(s);
 	if (rc == 0)
 		rc = verify_note_named(s);

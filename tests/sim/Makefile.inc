@@ -162,7 +162,8 @@ tests_sim_admin_sim_SOURCES = \
 	tests/sim/schedules.h
 tests_sim_admin_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=boot_choose -Wl,--wrap=clock_gettime \
 	-Wl,--wrap=disks_may_overwrite -Wl,--wrap=guard_accept -Wl,--wrap=guard_adopt \
-	-Wl,--wrap=guard_advance -Wl,--wrap=held_valve -Wl,--wrap=progress_is_behind
+	-Wl,--wrap=guard_advance -Wl,--wrap=held_valve -Wl,--wrap=progress_is_behind \
+	-Wl,--wrap=undo_begin
 tests_sim_admin_sim_LDADD = $(CLUSTER_LIBS)
 
 # Any node of a cluster: which of them may have the machine.

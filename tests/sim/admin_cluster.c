@@ -158,6 +158,15 @@ static void time_passes(uint64_t ns)
 
 /* ---- boots ---- */
 
+/* Ahead of the request that would do it, for the oracle looks at the disks first. */
+static bool bring_back(struct node *n)
+{
+	const int rc = store_bring_back(&n->s);
+
+	oracle_came_back(n);
+	return worked(n, rc, "undo");
+}
+
 /* `peer` is NULL if it is silent. */
 static struct boot_facts facts_of(struct node *n, struct node *peer, bool attended)
 {
@@ -239,6 +248,8 @@ static void boot(struct node *n, struct node *peer, bool attended)
 		violate("false alarm: %c has the ticket, and may not boot", name(n));
 	if (choice > BOOT_IF_ALONE || (!attended && !agent_allows(n, peer, choice)))
 		return;
+	if (!bring_back(n))
+		return;
 	if (peer != NULL && peer == n->partner && !attended)
 		violate("%c boots from disks that were rolled back", name(n));
 	if (world.holders == 0 ? is_blind(n, peer) : attended && (world.holders & bit(n)) == 0)
@@ -270,6 +281,8 @@ static void name_source(struct node *n, struct node *peer)
 	if (n == world.backup || (peer != NULL && peer == world.primary) || node_moved(n) ||
 	    (n != world.primary && f.here.content == 0 && (peer == NULL || f.there.content != 0)) ||
 	    f.here.torn || !node_settle(n))
+		return;
+	if (!bring_back(n))
 		return;
 	tell("%c is named as the source", name(n));
 	world.n->namings++;
@@ -314,6 +327,7 @@ static void restore(struct node *n, bool to_the_end)
 		return;
 	tell("%c is restored", name(n));
 	world.n->restores++;
+	n->owes_older = false;
 	oracle_named(n);
 	oracle_give_up_all_but(NULL);
 	if (!with_store(n, restore_all))
@@ -425,6 +439,8 @@ static void one_step(struct node *n)
 		cluster_stop(n);
 	else if (which < 5 && n->up)
 		n->dead = true;
+	else if (which < 7 && n->up && n != world.backup)
+		bring_back(n); /* for a snapshot */
 	else if (which < 10)
 		tick(SECONDS);
 	else if (which < 14)
@@ -491,7 +507,7 @@ void cluster_reset(void)
 
 static bool may_be_named(struct node *n)
 {
-	return n->s.epochs.whole && node_summary(n).content != 0;
+	return bring_back(n) && n->s.epochs.whole && node_summary(n).content != 0;
 }
 
 static struct node *choose_source(void)

@@ -230,7 +230,8 @@ static int state_sync(void *ctx)
 
 	if (!lives(f->node))
 		return -EIO;
-	if (world.broken != NO_RECORD_SYNC || f != &f->node->file[RECORD])
+	if ((world.broken != NO_RECORD_SYNC || f != &f->node->file[RECORD]) &&
+	    (world.broken != NO_UNDO_SYNC || f != &f->node->file[UNDO]))
 		make_durable(f);
 	return 0;
 }
@@ -257,6 +258,8 @@ static uint64_t state_bytes(unsigned int file)
 		return PAIR_BYTES;
 	case FORMERS:
 		return formers_file_bytes(&most);
+	case UNDO:
+		return 6 * DISK_BYTES; /* some copies need more */
 	default:
 		return changes_file_bytes(DISK_BYTES, REGION);
 	}
@@ -274,7 +277,7 @@ void state_remove(struct node *n)
 		memset(both, 0, 2 * bytes);
 		*f = (struct state_file){ n, both, both + bytes, bytes, UINT64_MAX, 0 };
 	}
-	n->owed = n->claimed = false;
+	n->owed = n->claimed = n->owes_older = false;
 	n->naming = 0;
 	FOR_DISKS(d)
 		n->slot[d] = (struct slot){ .node = n, .disk = d };

@@ -87,6 +87,7 @@ void hands_poke(struct node *n)
 	struct image content = m->now;
 
 	tell("%c: a write in the middle of the store's step", name(n));
+	n->owes_older = false;
 	scribble(&content, 1);
 	oracle_discharge(&m->now, &content);
 	medium_put(m, &content, false);
@@ -185,6 +186,7 @@ void hands_step(struct node *n)
 	if (n->dead)
 		return;
 	world.now_ns += 10 * MS;
+	n->owes_older = false;
 	if (which < 50) {
 		change(n, disk);
 	} else if (which < 70) {

@@ -11,6 +11,7 @@
 #include "admin_world.h"
 #include "link_source.h"
 #include "pairing.h"
+#include "store_undo.h"
 #include "verify.h"
 
 #define UNSETTLED_MAX 3u
@@ -178,27 +179,42 @@ void link_begin(struct node *backup)
 		goes_on(source_offer(&sending, frame));
 }
 
+static void follow_primary(struct node *backup)
+{
+	backup->naming = world.primary->naming;
+	backup->claimed = false;
+	backup->partner = NULL;
+}
+
 static void adopt(struct store *p, struct store *b)
 {
 	struct node *backup = world.backup;
+	const struct disk_summary before = node_summary(backup);
+	const bool was_whole = b->epochs.whole;
 	uint64_t offset, bytes;
 	int rc;
 
 	FOR_DISKS(d)
 		for (uint64_t at = 0; todo_next(todo[d], at, &offset, &bytes); at = offset + bytes)
 			changes_mark(backing_changes(b->disks.backing, d), offset, bytes);
+	if (was_whole) {
+		FOR_DISKS(d)
+			backup->older[d] = backup->open[d]->now;
+		backup->owes_older = before.condition == DISKS_KNOWN && before.content != 0 &&
+				     !node_moved(backup);
+	}
 	rc = source_adopt(&taking, &at_backup, pair_id);
 	if (rc == 0 || b->epochs.whole != b->disks.pair.whole)
-		oracle_overwrites(world.primary, backup);
+		oracle_overwrites(world.primary, backup, !was_whole && !before.torn);
 	b->epochs.whole = b->disks.pair.whole;
+	backup->owes_older &= !b->epochs.whole;
 	if (rc == 0 || backup->dead)
 		oracle_taken(backup, !backup->dead);
 	if (!goes_on(rc))
 		return;
 	tell("%c adopts", name(backup));
-	backup->naming = world.primary->naming;
-	backup->claimed = false;
-	backup->partner = NULL;
+	if (node_summary(backup).torn)
+		follow_primary(backup);
 	world.link = COPYING;
 	if (!goes_on(guard_shared(p->guard)))
 		return;
@@ -231,9 +247,20 @@ static const struct run *sector_run(struct piece *p, unsigned int disk, unsigned
 	return &p->run;
 }
 
+static int overwrite(void *backing, const struct run *r)
+{
+	return backing_through(backing, r);
+}
+
+static bool write_queued(const struct store *b)
+{
+	return goes_on(undo_flush(b->disks.undo, overwrite, b->disks.backing));
+}
+
 /* False: nothing is left, or a store has died. */
 static bool copy_region(void)
 {
+	const struct store *b = &world.backup->s;
 	uint64_t offset, bytes;
 	struct piece piece;
 
@@ -245,10 +272,10 @@ static bool copy_region(void)
 		todo_take(todo[d], offset, REGION);
 		for (unsigned int i = (unsigned int)(offset / SECTOR);
 		     i < (offset + REGION) / SECTOR; i++)
-			if (!goes_on(backing_through(world.backup->s.disks.backing,
-						     sector_run(&piece, d, i, from->at[i]))))
+			if (!goes_on(undo_write(b->disks.undo, sector_run(&piece, d, i, from->at[i]),
+						overwrite, b->disks.backing)))
 				return false;
-		return true;
+		return chance(50) || write_queued(b);
 	}
 	return false;
 }
@@ -257,11 +284,15 @@ static void first_epoch(struct store *p, struct store *b)
 {
 	p->epochs.mode = STORE_HELD;
 	epoch = 1 + draw(1000);
-	if (!goes_on(backing_restart(p->disks.backing, epoch)) ||
-	    !goes_on(pairing_taken(b->disks.backing, &b->disks.pair, epoch)))
+	if (!write_queued(b) || !goes_on(backing_restart(p->disks.backing, epoch)))
+		return;
+	follow_primary(world.backup);
+	if (!goes_on(pairing_taken(b->disks.backing, &b->disks.pair, epoch)))
 		return;
 	b->epochs.whole = b->disks.pair.whole;
-	if (!goes_on(pairing_acknowledged(p->disks.backing, &p->disks.pair)))
+	world.backup->owes_older = false;
+	if (!goes_on(store_undo_end(b)) ||
+	    !goes_on(pairing_acknowledged(p->disks.backing, &p->disks.pair)))
 		return;
 	oracle_acknowledged();
 	world.link = STEADY;

@@ -149,11 +149,12 @@ static bool is_excused(const struct node *source, const struct node *target, uin
 	       value[v].born_ns < named_until_ns[source->naming];
 }
 
-void oracle_overwrites(const struct node *source, const struct node *target)
+void oracle_overwrites(const struct node *source, const struct node *target, bool stands_in)
 {
 	FOR_DISKS(d)
 		FOR_SECTORS(i) {
-			uint32_t v = target->open[d]->now.at[i], by = source->open[d]->now.at[i];
+			uint32_t v = stands_in ? target->older[d].at[i] : target->open[d]->now.at[i];
+			uint32_t by = source->open[d]->now.at[i];
 
 			if (v == 0 || descends(by, v))
 				continue;
@@ -163,6 +164,17 @@ void oracle_overwrites(const struct node *source, const struct node *target)
 					is_blank(&source->open[d]->now) ? " (blank)" : "");
 			give_up(v);
 		}
+}
+
+void oracle_came_back(struct node *n)
+{
+	if (!n->owes_older || !n->s.disks.pair.whole)
+		return;
+	n->owes_older = false;
+	world.n->undone++;
+	FOR_DISKS(d)
+		if (memcmp(&n->older[d], &n->open[d]->now, sizeof(n->older[d])) != 0)
+			violate("disk %u of %c has not come back as it was", d, name(n));
 }
 
 /* ---- which changes are evident ---- */

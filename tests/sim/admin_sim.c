@@ -10,6 +10,7 @@
 #include "admin_world.h"
 #include "boot_choice.h"
 #include "schedules.h"
+#include "undo.h"
 
 #define STEPS_MAX 300u
 
@@ -31,6 +32,8 @@ static const char *const rules[RULES] = {
 	[NO_PROGRESS] = "no-progress",
 	[OUTDOES_BLANK] = "outdoes-blank",
 	[CLAIMS_UNASKED] = "claims-unasked",
+	[NO_UNDO] = "no-undo",
+	[NO_UNDO_SYNC] = "no-undo-sync",
 };
 
 #define WRAP(type, function, ...)            \
@@ -78,6 +81,11 @@ WRAP(int, guard_adopt, struct guard *g, const struct lineage *l)
 WRAP(int, guard_accept, struct guard *g, bool claim, uint64_t named_ms)
 {
 	return __real_guard_accept(g, claim, world.broken == NO_NAMING ? 0 : named_ms);
+}
+
+WRAP(int, undo_begin, struct undo *u, const struct undo_copy *copy, const struct disk_summary *older)
+{
+	return __real_undo_begin(u, copy, world.broken == NO_UNDO ? NULL : older);
 }
 
 WRAP(void, held_valve, struct held *h, bool open)
@@ -180,6 +188,7 @@ static void print_counts(const void *counts)
 	SHOW(compared);
 	SHOW(repairs);
 	SHOW(rollbacks);
+	SHOW(undone);
 }
 
 static void break_it(unsigned int rule)

@@ -55,6 +55,7 @@ void snapshot_restore(struct node *n)
 		m->durable = m->now;
 		m->durable_times = m->times;
 	}
+	memcpy(n->older, s->node.older, sizeof(n->older));
 	n->owed = s->node.owed;
 	n->naming = s->node.naming;
 	n->claimed = s->node.claimed;

@@ -4,6 +4,7 @@
 
 #include "admin_world.h"
 #include "pairing.h"
+#include "store_undo.h"
 #include "util.h"
 
 #define REFRESH_NS (30 * SECONDS)
@@ -194,6 +195,8 @@ static int check_disks(struct store *s)
 static void say(const char *text)
 {
 	tell("%s", text);
+	if (strstr(text, "cannot keep the blocks") != NULL)
+		world.backup->owes_older = false;
 }
 
 /* The verifier keeps that in a file of its own. */
@@ -217,6 +220,8 @@ static void check_trusted(struct node *n)
 {
 	const struct disk_summary seen = node_summary(n);
 
+	if (n->owes_older && seen.torn && seen.condition == DISKS_KNOWN)
+		violate("a copy that was cut has left %c without usable disks", name(n));
 	if (!world.meddled && disks_lost_writes(&seen))
 		violate("false alarm: the disks of %c lack writes", name(n));
 	if (!world.meddled && store_is_tainted(&n->s))
@@ -227,7 +232,7 @@ static void check_trusted(struct node *n)
 /* Locks that are zeroes are initialised, with glibc and musl. */
 bool node_start(struct node *n)
 {
-	const struct store_file note = state(n, NOTE);
+	const struct store_file note = state(n, NOTE), undo = state(n, UNDO);
 	struct store *s = &n->s;
 	int rc;
 
@@ -237,7 +242,9 @@ bool node_start(struct node *n)
 	FOR_DISKS(d) {
 		n->open[d] = n->path[d];
 		s->disk[d].bytes = DISK_BYTES;
+		s->disk[d].device = true; /* without holes */
 	}
+	s->undo_file = (struct disk_file){ .fd = -1, .bytes = n->file[UNDO].bytes };
 	n->up = true;
 	n->unguarded = n->unsettled = 0;
 	n->refreshed_ns = world.now_ns;
@@ -249,6 +256,8 @@ bool node_start(struct node *n)
 	if (rc == 0)
 		rc = check_disks(s);
 	if (rc == 0)
+		rc = store_undo_open(s, &undo, s->undo_file.bytes);
+	if (rc == 0)
 		note_unguarded(n);
 	if (!worked(n, rc, "start"))
 		return false;
@@ -257,6 +266,7 @@ bool node_start(struct node *n)
 	tell("%c starts: %s%s, content %x", name(n),
 	     disks_condition_to_str(node_summary(n).condition), s->epochs.whole ? "" : ", torn",
 	     node_summary(n).content);
+	n->owes_older &= !s->epochs.whole;
 	check_trusted(n);
 	return true;
 }
@@ -265,6 +275,8 @@ void node_close(struct node *n)
 {
 	guard_close(n->s.guard);
 	backing_close(n->s.disks.backing);
+	undo_close(n->s.disks.undo);
+	n->s.disks.undo = NULL;
 	n->s.guard = NULL;
 	n->s.disks.backing = NULL;
 	/* The event is lost, and the change may have been recorded as the store's own. */

@@ -23,6 +23,7 @@
  *  4. Without an administrator no disk is suspected, and no boot, takeover or copy is refused.
  *  5. After `source` the guest boots there, and all nodes become equal.
  *  6. Disks that were rolled back do not boot by themselves while their partner answers.
+ *  7. After a copy that was cut, the target's older disks come back exactly as they were.
  */
 #ifndef ADMIN_WORLD_H
 #define ADMIN_WORLD_H
@@ -57,13 +58,15 @@ enum rule {
 	NO_PROGRESS,
 	OUTDOES_BLANK,
 	CLAIMS_UNASKED,
+	NO_UNDO,
+	NO_UNDO_SYNC,
 	RULES,
 };
 
 struct counts {
 	uint64_t schedules, steps, undisturbed, boots, manual_boots, takeovers, kills, power_cuts,
 		copies, refusals, changes, noticed, unnoticed, swaps, namings, restores, compared,
-		repairs, rollbacks;
+		repairs, rollbacks, undone;
 };
 
 struct image {
@@ -95,7 +98,7 @@ struct state_file {
 	uint64_t bytes, dirty_from, dirty_to;
 };
 
-enum { RECORD, STAMPS, JOURNAL, NOTE, FORMERS, MAP, STATE_FILES = MAP + DISKS };
+enum { RECORD, STAMPS, JOURNAL, NOTE, FORMERS, UNDO, MAP, STATE_FILES = MAP + DISKS };
 
 /* The oracle's: a disk as its store has left it. */
 struct slot {
@@ -128,6 +131,8 @@ struct node {
 	unsigned int naming; /* the last one that its disks descend from */
 	bool claimed;
 	struct node *partner; /* has writes that a rollback has taken from this one, or NULL */
+	struct image older[DISKS]; /* before the copy that has torn the disks */
+	bool owes_older;	   /* they were the guest's, and no hand has touched them since */
 };
 
 struct world {
@@ -227,7 +232,8 @@ void oracle_acknowledged(void);
 void oracle_discharge(const struct image *a, const struct image *b); /* where they differ */
 void oracle_named(struct node *n);
 void oracle_give_up_all_but(const struct node *n);
-void oracle_overwrites(const struct node *source, const struct node *target);
+void oracle_overwrites(const struct node *source, const struct node *target, bool stands_in);
+void oracle_came_back(struct node *n); /* after a step that may have undone a copy */
 
 void oracle_store_writes(struct slot *s, uint64_t at, uint64_t bytes, bool data);
 void oracle_store_synced(struct slot *s);

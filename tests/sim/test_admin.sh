@@ -9,5 +9,5 @@ set -eu
 sim admin_sim
 holds --schedules 1000 --seed "${REMUS_SIM_SEED:-1}"
 happened undisturbed boots manual_boots takeovers kills power_cuts copies refusals changes \
-	noticed unnoticed swaps namings restores compared repairs rollbacks
+	noticed unnoticed swaps namings restores compared repairs rollbacks undone
 replays_alike

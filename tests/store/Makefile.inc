@@ -29,6 +29,7 @@ STORE_SH = \
 	tests/store/test_restore.sh \
 	tests/store/test_restore_identity.sh \
 	tests/store/test_resync_status.sh \
+	tests/store/test_resync_undone.sh \
 	tests/store/test_resync_unreadable.sh \
 	tests/store/test_rollback.sh \
 	tests/store/test_shared_path.sh \

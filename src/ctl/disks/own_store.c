@@ -73,8 +73,8 @@ int own_store_close(struct own_store *o, int rc, char *err, size_t err_bytes)
 	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s: %s", o->state, strerror(-rc));
 }
 
-int ctl_disks_summary(const struct vm_config *cfg, struct disk_summary *out, char *err,
-		      size_t err_bytes)
+int ctl_disks_summary(const struct vm_config *cfg, bool for_use, struct disk_summary *out,
+		      char *err, size_t err_bytes)
 {
 	const int self = node_self(cfg);
 	struct vm_config here = *cfg;
@@ -90,7 +90,9 @@ int ctl_disks_summary(const struct vm_config *cfg, struct disk_summary *out, cha
 		d->path[0] = vm_disk_path(d, (unsigned int)self);
 	rc = own_store_open(&o, &here, err, err_bytes);
 	if (rc == 0) {
-		rc = store_rest(o.s);
+		rc = for_use ? store_bring_back(o.s) : 0;
+		if (rc == 0)
+			rc = store_rest(o.s);
 		if (rc == 0 && !store_summary(o.s, out))
 			rc = -EINVAL;
 		rc = own_store_close(&o, rc, err, err_bytes);

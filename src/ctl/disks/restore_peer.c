@@ -77,7 +77,7 @@ int node_op_disks_at_rest(struct node_call *c)
 	/* A store that is opened by a file that was edited alone takes the disks for replaced ones. */
 	rc = disks_check_numbers(cfg, NODE_ERR(c));
 	if (rc == 0)
-		rc = ctl_disks_summary(cfg, &found, NODE_ERR(c));
+		rc = ctl_disks_summary(cfg, false, &found, NODE_ERR(c));
 	if (rc == 0 && than[0] != '\0')
 		rc = note_older(c, &found, than);
 	if (rc < 0)

@@ -56,7 +56,7 @@ static int settle_disks(struct source *s, char *err, size_t err_bytes)
 
 	if (s->cfg->shared || (access(state_path(s, state), F_OK) < 0 && errno == ENOENT))
 		return 0;
-	rc = ctl_disks_summary(s->cfg, &found, err, err_bytes);
+	rc = ctl_disks_summary(s->cfg, true, &found, err, err_bytes);
 	if (rc < 0)
 		return rc;
 	if (found.torn || found.unrecovered)

@@ -22,6 +22,7 @@
 #include "owner_lock.h"
 #include "remusctl.h"
 #include "ticket.h"
+#include "undo.h"
 #include "util.h"
 #include "view_marker.h"
 
@@ -186,7 +187,7 @@ static int summarize(const struct removal *r, struct disk_summary *out)
 	snprintf(path, sizeof(path), "%s/%s.disks", c.state_dir, c.name);
 	if (access(path, F_OK) < 0 && errno == ENOENT)
 		return 0;
-	return ctl_disks_summary(&c, out, r->err, r->err_bytes);
+	return ctl_disks_summary(&c, true, out, r->err, r->err_bytes);
 }
 
 static int reply_summary(const struct removal *r)
@@ -201,6 +202,22 @@ static int reply_summary(const struct removal *r)
 	if (json_object_set_new(r->reply, "disks", json_string(hex)) < 0)
 		return set_err(r->err, r->err_bytes, -ENOMEM, "out of memory");
 	return 0;
+}
+
+/* The blocks that a cut resync has replaced would go with the state directory. */
+static int bring_back_disks(const struct removal *r)
+{
+	const struct vm_config *c = r->cfg[0];
+	struct disk_summary unused;
+	char path[PATH_MAX];
+	struct stat st;
+	int rc;
+
+	snprintf(path, sizeof(path), "%s/%s.disks/undo", c->state_dir, c->name);
+	if (stat(path, &st) < 0 || (uint64_t)st.st_size <= UNDO_BLOCK)
+		return 0;
+	rc = summarize(r, &unused);
+	return rc == -ENOENT ? 0 : rc; /* the disks are gone */
 }
 
 static int step_stop(const struct removal *r, bool with_disks)
@@ -221,8 +238,8 @@ static int step_stop(const struct removal *r, bool with_disks)
 		json_object_set_new(r->reply, "ticket", json_integer(t.state));
 		json_object_set_new(r->reply, "holder", json_string(t.holder));
 	}
-	if (with_disks && c->stored > 0 && !c->shared)
-		rc = reply_summary(r);
+	if (c->stored > 0 && !c->shared)
+		rc = with_disks ? reply_summary(r) : bring_back_disks(r);
 	if (json_object_set_new(r->reply, "unwritten", json_boolean(journal_is_ahead(c))) < 0)
 		rc = set_err(r->err, r->err_bytes, -ENOMEM, "out of memory");
 	close(fd);

@@ -314,6 +314,11 @@ int backing_flush(const struct backing *b)
 	return rc;
 }
 
+int backing_read(const struct backing *b, unsigned int disk, uint64_t at, void *buf, size_t bytes)
+{
+	return store_file_read(&b->config.disk[disk].file, at, buf, bytes);
+}
+
 static int walk_journal(void *from, uint64_t until, bool data, run_fn *fn, void *ctx)
 {
 	(void)data;

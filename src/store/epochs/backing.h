@@ -103,6 +103,8 @@ int backing_through(struct backing *b, const struct run *r);
 int backing_through_mark(struct backing *b, const struct run *r);
 int backing_through_write(const struct backing *b, const struct run *r);
 int backing_flush(const struct backing *b);
+[[nodiscard]] int backing_read(const struct backing *b, unsigned int disk, uint64_t at, void *buf,
+			       size_t bytes);
 
 /* The other node's disks are, on stable storage, what ours were at this epoch.  Heard
  * only from backing_paired() on, until a write goes through: what else the maps say, the

@@ -48,6 +48,11 @@ struct pair {
 	struct disk_line line; /* of the copy under way; not stored */
 };
 
+static inline bool pair_is_restoring(const struct pair *p)
+{
+	return p->id == 0 && p->offered >> 32 == PAIR_RESTORING >> 32;
+}
+
 /* A file of zeroes: no id, whole.  Where neither slot is whole nobody knows: no id, not
  * whole.  0 or -errno of the file. */
 int pair_open(struct pair *p, const struct store_file *f);

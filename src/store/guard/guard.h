@@ -147,6 +147,8 @@ int guard_shared(struct guard *g);
 /* The disks are about to be overwritten by a copy of this lineage; NULL: version 0.1.0 sends it.
  * They are marked as torn already. */
 int guard_adopt(struct guard *g, const struct lineage *l);
+/* The disks have again what they had before guard_adopt(). */
+[[nodiscard]] int guard_revert(struct guard *g, const struct disk_summary *older);
 /* The disks count as they are now, whatever their condition.  named_ms: an administrator names them
  * as the source, at this time; else 0.  `claim`: that order also covers the first backup's new
  * disks, whenever their store starts. */

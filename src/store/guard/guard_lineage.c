@@ -301,6 +301,18 @@ int guard_adopt(struct guard *g, const struct lineage *l)
 	return rc;
 }
 
+int guard_revert(struct guard *g, const struct disk_summary *older)
+{
+	int rc;
+
+	pthread_mutex_lock(&g->lock);
+	g->record.changed_ms = older->changed_ms;
+	g->record.written_ms = older->written_ms;
+	rc = set_lineage(g, &older->lineage);
+	pthread_mutex_unlock(&g->lock);
+	return rc;
+}
+
 int guard_accept(struct guard *g, bool claim, uint64_t named_ms)
 {
 	struct lineage l;

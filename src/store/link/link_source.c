@@ -11,6 +11,7 @@
 #include "discard.h"
 #include "pairing.h"
 #include "store_priv.h"
+#include "store_undo.h"
 #include "verify.h"
 
 #define ROWS_AT (STORE_FRAME_HEADER_BYTES + WORD_HEAD_BYTES)
@@ -209,7 +210,7 @@ static void note_line(struct store *s)
 {
 	struct disk_summary ours;
 
-	store_summary(s, &ours);
+	guard_summary(s->guard, &ours);
 	s->disks.pair.line = (struct disk_line){ ours.lineage.family, ours.lineage.count };
 }
 
@@ -230,13 +231,6 @@ bool source_grows(const struct link *l, const struct link_source *x, unsigned in
 	return x->heard && store_summary(l->store, &ours) && may_grow(l, &ours, &x->theirs, disk);
 }
 
-static bool is_marked(const struct todo *todo, uint64_t at)
-{
-	uint64_t offset, bytes;
-
-	return todo_next(todo, at, &offset, &bytes) && offset <= at;
-}
-
 /* A digest is withdrawn before its region is written, so one that is known is current. */
 void source_compare(struct store *s, const struct link_source *x, struct todo *const *todo)
 {
@@ -251,8 +245,7 @@ void source_compare(struct store *s, const struct link_source *x, struct todo *c
 		guard_samples(s->guard, d, &places, ours);
 		for (unsigned int i = 0; i < places.n; i++) {
 			if (ours[i] == theirs[i] || ours[i] == SAMPLE_UNKNOWN ||
-			    theirs[i] == SAMPLE_UNKNOWN ||
-			    is_marked(todo[d], places.at[i] / s->region_bytes * s->region_bytes))
+			    theirs[i] == SAMPLE_UNKNOWN || todo_has(todo[d], places.at[i]))
 				continue;
 			verify_dispute(s, place_range(d, places.at[i], SAMPLE_BYTES));
 			differing++;
@@ -397,7 +390,7 @@ int source_offered(struct link *l, struct link_source *x, const struct word *w)
 	return w->what == WORD_SUMMARY ? get_summary(l, x, w) : take_sizes(l, x, w);
 }
 
-/* Torn first: whoever dies in between leaves disks that nothing boots from. */
+/* Torn before the lineage changes: after a crash in between, nothing boots from the disks as they are. */
 static int adopt(struct link *l, const struct link_source *x, uint64_t id,
 		 const struct disk_summary *ours, const struct discard_permit *permit)
 {
@@ -410,7 +403,9 @@ static int adopt(struct link *l, const struct link_source *x, uint64_t id,
 	/* The primary may have planned by maps that are wrong. */
 	if (guard_outdated(s->guard))
 		return link_fail(l, 0, "another program is using the backup's disks");
-	rc = pair_note(&s->disks.pair, s->disks.pair.id, s->disks.pair.offered, false);
+	rc = store_undo_begin(s, ours, id);
+	if (rc == 0)
+		rc = pair_note(&s->disks.pair, s->disks.pair.id, s->disks.pair.offered, false);
 	if (rc == 0 && ours->condition >= DISKS_LOST)
 		rc = store_forget_pairs(s);
 	if (rc == 0 && s->accepting.foreign)

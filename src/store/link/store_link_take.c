@@ -2,8 +2,8 @@
 /*
  * store_link_take.c - the backup's part in a link:
  *
- *	its epoch, ids and marks ─▶ a copy, straight to the disks ─▶ the first epoch ─┐
- *	                       └─────────────────────────────────────────────────────┴▶
+ *	its epoch, ids and marks ─▶ a copy, by way of the undo log ─▶ the first epoch ─┐
+ *	                       └──────────────────────────────────────────────────────┴▶
  *	each epoch: held here, sealed by its DISK_END, then like the guest's own (store.h)
  *
  * Of what was held without a DISK_END nothing stays.
@@ -24,6 +24,7 @@
 #include "store_link.h"
 #include "store_priv.h"
 #include "store_shared.h"
+#include "store_undo.h"
 #include "store_words.h"
 #include "util.h"
 
@@ -229,6 +230,47 @@ static void leave(struct taking *t)
 	pthread_mutex_unlock(&t->store->disks.lock);
 }
 
+/* Within enter(). */
+static int overwrite(void *ctx, const struct run *r)
+{
+	struct taking *t = ctx;
+	const int rc = backing_through(t->store->disks.backing, r);
+
+	if (rc != 0)
+		return link_fail(t->link, rc, "disk %s cannot be written: %s",
+				 t->store->config.disk[r->disk].name, strerror(-rc));
+	return 0;
+}
+
+static int copy_write(struct taking *t, const struct run *r)
+{
+	int rc;
+
+	if (!enter(t))
+		return -ECONNRESET;
+	rc = undo_write(t->store->disks.undo, r, overwrite, t);
+	leave(t);
+	return rc;
+}
+
+static int write_queued(struct taking *t)
+{
+	int rc;
+
+	if (!enter(t))
+		return -ECONNRESET;
+	rc = undo_flush(t->store->disks.undo, overwrite, t);
+	leave(t);
+	return rc;
+}
+
+static int make_durable(struct taking *t)
+{
+	const int rc = write_queued(t);
+
+	return rc == 0 ? link_flush(t->link) : rc;
+}
+
 static int take_marks(struct taking *t, const struct word *w)
 {
 	struct store *s = t->store;
@@ -263,8 +305,10 @@ static int take_base(struct taking *t, uint64_t id)
 
 	if (id == 0 || t->nends > 0)
 		return -EBADMSG;
-	if (t->copy && id == t->base) /* repeated: all before it is written */
-		return put_word(t, WORD_BASED, id);
+	if (t->copy && id == t->base) { /* repeated: all before it is written */
+		rc = write_queued(t);
+		return rc == 0 ? put_word(t, WORD_BASED, id) : rc;
+	}
 	t->base = id;
 	pthread_mutex_lock(&s->accepting.lock);
 	if (enter(t)) {
@@ -299,7 +343,7 @@ static int take_word(struct taking *t, const struct store_frame *f)
 static int forget_done(struct taking *t)
 {
 	struct store *s = t->store;
-	int rc = link_flush(t->link);
+	int rc = make_durable(t);
 
 	if (rc != 0)
 		return rc;
@@ -329,20 +373,6 @@ static int add_done(struct taking *t, const struct run *r)
 			       t->done_bytes >= t->store->config.memory_bytes ?
 		       forget_done(t) :
 		       0;
-}
-
-static int copy_write(struct taking *t, const struct run *r)
-{
-	int rc;
-
-	if (!enter(t))
-		return -ECONNRESET;
-	rc = backing_through(t->store->disks.backing, r);
-	leave(t);
-	if (rc != 0)
-		return link_fail(t->link, rc, "disk %s cannot be written: %s",
-				 t->store->config.disk[r->disk].name, strerror(-rc));
-	return 0;
 }
 
 /* Copied zeroes take no room, also where the primary sends them as kind 2. */
@@ -454,7 +484,7 @@ static void begin_count(struct store *s, uint64_t epoch)
 static int end_copy(struct taking *t, const struct end_word *e)
 {
 	struct store *s = t->store;
-	int rc = link_flush(t->link);
+	int rc = make_durable(t);
 
 	pthread_mutex_lock(&s->disks.lock);
 	pthread_rwlock_wrlock(&s->epochs.lock);
@@ -471,6 +501,8 @@ static int end_copy(struct taking *t, const struct end_word *e)
 		s->epochs.link_state = STORE_LINK_STEADY;
 	}
 	pthread_rwlock_unlock(&s->epochs.lock);
+	if (rc == 0)
+		rc = store_undo_end(s);
 	pthread_mutex_unlock(&s->disks.lock);
 	t->whole = true;
 	t->copy = false;

@@ -72,6 +72,13 @@ void todo_take(struct todo *t, uint64_t offset, uint64_t bytes)
 	}
 }
 
+bool todo_has(const struct todo *t, uint64_t offset)
+{
+	const uint64_t r = offset >> t->region_log2;
+
+	return (t->bits[r / 64] >> r % 64 & 1) != 0;
+}
+
 /* The first region from r on whose bit is `set`, or the number of regions. */
 static uint64_t find(const struct todo *t, uint64_t r, bool set)
 {

@@ -26,6 +26,8 @@ void todo_free(struct todo *t); /* NULL is allowed */
 /* The regions that these bytes, all within the disk, touch. */
 void todo_mark(struct todo *t, uint64_t offset, uint64_t bytes);
 
+/* Whether the region of this byte is marked. */
+[[nodiscard]] bool todo_has(const struct todo *t, uint64_t offset);
 /* The first marked regions in a row at or above `from`, in bytes.  False: none. */
 bool todo_next(const struct todo *t, uint64_t from, uint64_t *offset, uint64_t *bytes);
 /* Whole regions, or up to the disk's end. */
