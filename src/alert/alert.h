@@ -25,6 +25,7 @@ enum alert {
 	ALERT_FAILED,
 	ALERT_PANIC,
 	ALERT_WATCHDOG,
+	ALERT_REPAIRED,
 	ALERT_TEST,
 	ALERT_UNARCHIVED, /* these two: schedule.h */
 	ALERT_ARCHIVED,
@@ -58,7 +59,7 @@ struct alert_state {
 
 /* Once a second. */
 enum alert alert_look(struct alert_state *s, enum alert_sight sight, uint64_t now_ms);
-/* A failover, a failure, a panic or a watchdog.  False: it is not to be told. */
+/* A failover, a failure, a panic, a watchdog or a repair.  False: it is not to be told. */
 bool alert_happens(struct alert_state *s, enum alert what, uint64_t now_ms);
 /* The primary has ended the connection on purpose. */
 void alert_primary_left(struct alert_state *s);

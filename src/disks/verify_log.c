@@ -24,7 +24,7 @@ static void log_completed(const char *vm, const struct verify_status *s)
 	else if (s->differed_bytes > 0)
 		qb_log(LOG_WARNING,
 		       "%s: verification completed: %" PRIu64 " bytes of the disks "
-		       "differed, and were repaired on the backup: check both nodes' drives",
+		       "differed, and were repaired: check both nodes' drives",
 		       vm, s->differed_bytes);
 	else if (s->unreadable_bytes == 0)
 		qb_log(LOG_NOTICE, "%s: verification completed: the disks are equal", vm);

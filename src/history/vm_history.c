@@ -237,6 +237,7 @@ static const char *const kinds[HISTORY_KINDS] = {
 };
 static const char *const whats[HISTORY_WHATS] = {
 	"", "takeover", "switchover", "exit", "crash", "host-down", "stall", "panic", "watchdog",
+	"repaired", "peer-repaired",
 };
 
 static const char *const minute_columns[] = {

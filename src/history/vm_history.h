@@ -44,6 +44,8 @@ enum history_what {
 	HISTORY_STALL,
 	HISTORY_PANIC,
 	HISTORY_WATCHDOG,
+	HISTORY_REPAIRED,
+	HISTORY_PEER_REPAIRED,
 	HISTORY_WHATS
 };
 
@@ -73,7 +75,7 @@ json_t *history_json(const struct history *h, const char *what, uint64_t after);
 void history_set_kind(struct history *h, enum history_kind kind);
 /* The guest has resumed here: HISTORY_TAKEOVER or HISTORY_SWITCHOVER. */
 void history_resumed(struct history *h, int64_t at, enum history_what what);
-/* HISTORY_PANIC or HISTORY_WATCHDOG. */
+/* HISTORY_PANIC, or one after it. */
 void history_incident(struct history *h, int64_t at, enum history_what what);
 /* remusd exits.  `replaceable`: another node may take this one's place in the pair. */
 void history_exit(struct history *h, int64_t at, bool replaceable);

@@ -172,7 +172,7 @@ static const struct family families[] = {
 	  "Data that the latest verification could not read on the primary.",
 	  .key = "verify.unreadable_bytes", .only = VERIFIABLE },
 	{ "remus_verify_repaired_bytes", COUNTER, "bytes",
-	  "Data repaired on the backup by all verifications.",
+	  "Data repaired on either node by all verifications.",
 	  .key = "verify.repaired_bytes", .only = VERIFIABLE },
 	{ "remus_witnesses", STATES, "",
 	  "Whether a majority of the witnesses answers this node.",

@@ -112,7 +112,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Verification has repaired the backup disks of {{ $labels.vm }}"
+          summary: "Verification has repaired the disks of {{ $labels.vm }}"
           description: >-
             A drive or another program has changed data. Check the drives of both nodes
             ('smartctl', 'dmesg'); the store's log on the primary has the offsets.

@@ -47,6 +47,10 @@ void report_words(const struct report_event *e, const char *peer, char *text, si
 		snprintf(text, bytes, "The guest panicked");
 	else if (is(e->what, "watchdog"))
 		snprintf(text, bytes, "The guest's watchdog fired");
+	else if (is(e->what, "repaired"))
+		snprintf(text, bytes, "Damage on this host's disk was repaired from the backup");
+	else if (is(e->what, "peer-repaired"))
+		snprintf(text, bytes, "Damage on the backup's disk was repaired");
 	else if (e->what != NULL && *e->what != '\0')
 		gap_words(e, text, bytes);
 	else if (is(e->state, "failed"))

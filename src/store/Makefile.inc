@@ -58,6 +58,8 @@ STORE_SOURCES = \
 	src/store/epochs/extents.h \
 	src/store/epochs/formers.c \
 	src/store/epochs/formers.h \
+	src/store/epochs/hashes.c \
+	src/store/epochs/hashes.h \
 	src/store/epochs/held.c \
 	src/store/epochs/held.h \
 	src/store/epochs/journal.c \
@@ -134,6 +136,7 @@ STORE_SOURCES = \
 	src/store/verify/verify_batch.c \
 	src/store/verify/verify_batch.h \
 	src/store/verify/verify_link.c \
+	src/store/verify/verify_mend.c \
 	src/store/verify/verify_msg.c \
 	src/store/verify/verify_msg.h \
 	src/store/verify/verify_places.c \

@@ -40,6 +40,8 @@ int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t o
 			s->unread = rc;
 			s->unread_ms = now_boot_ms();
 			verify_note_unread(s, place_range(disk, offset, (uint64_t)n));
+			if (verify_read_backup(s, disk, offset, to, (size_t)n))
+				rc = 0;
 		}
 		if (n <= 0 || rc != 0)
 			return rc != 0 ? rc : (int)n;

@@ -48,6 +48,7 @@ static struct culprit find_culprit(const struct store *s, int rc)
 	consider(&c, &s->pair_file, "the file ", "pair", state);
 	consider(&c, &s->formers_file, "the file ", "formers", state);
 	consider(&c, &s->undo_file, "the file ", "undo", state);
+	consider(&c, &s->hashes_file, "the file ", "hashes", state);
 	return c;
 }
 

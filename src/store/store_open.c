@@ -123,6 +123,8 @@ static int open_own(struct store *s, int dir)
 		rc = disk_file_make(&s->pair_file, dir, "pair", PAIR_BYTES);
 	if (rc == 0)
 		rc = disk_file_make(&s->undo_file, dir, "undo", UNDO_BLOCK);
+	if (rc == 0)
+		rc = disk_file_make(&s->hashes_file, dir, "hashes", HASHES_FILE_BYTES_MIN);
 	return rc == 0 ? open_spill(s, dir) : rc;
 }
 
@@ -198,6 +200,8 @@ static int check_disks(struct store *s)
 	if (rc == 0 && guard_maps_void(s->guard) &&
 	    (s->disks.pair.id != 0 || s->disks.pair.offered != 0))
 		rc = pair_forget(&s->disks.pair, s->disks.pair.disks);
+	if (rc == 0 && (guard_maps_void(s->guard) || guard_regrouped(s->guard)))
+		rc = hashes_void(store_hashes(s));
 	if (rc == 0)
 		rc = pairing_open(s->disks.backing, &s->disks.pair);
 	return rc == 0 ? store_recover(s) : rc;
@@ -236,6 +240,8 @@ static int open_backing(struct store *s, int dir)
 		return rc;
 	for (unsigned int i = 0; i < c.disks; i++)
 		c.disk[i] = store_backing_disk(s, i, s->disk[i].bytes);
+	if (!s->config.shared)
+		c.hashes = own(s, &s->hashes_file);
 	rc = backing_open(&s->disks.backing, &c);
 	if (rc != 0 || s->config.shared)
 		return rc;
@@ -305,7 +311,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	if (c->shared)
 		s->config.formers = 0;
 	s->journal.fd = s->spill.fd = s->pair_file.fd = s->formers_file.fd = -1;
-	s->undo_file.fd = -1;
+	s->undo_file.fd = s->hashes_file.fd = -1;
 	s->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		s->disk[i].fd = s->map[i].fd = -1;
@@ -360,6 +366,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 
 void store_close(struct store *s)
 {
+	verify_stop(s); /* its threads ask the peer, whose thread reads for it */
 	store_peer_close(s);
 	(void)store_new_close(s, false);
 	verify_close(s);
@@ -381,6 +388,7 @@ void store_close(struct store *s)
 	disk_file_close(&s->pair_file);
 	disk_file_close(&s->formers_file);
 	disk_file_close(&s->undo_file);
+	disk_file_close(&s->hashes_file);
 	if (s->news >= 0)
 		close(s->news);
 	pthread_cond_destroy(&s->wake.done);

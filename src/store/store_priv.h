@@ -52,7 +52,7 @@ struct verifier;
 struct store {
 	struct store_config config;
 	struct disk_file disk[HELD_DISKS_MAX], map[HELD_DISKS_MAX], journal, spill,
-		pair_file, formers_file, undo_file;
+		pair_file, formers_file, undo_file, hashes_file;
 	uint64_t region_bytes;
 	struct snapshot snapshot[HELD_DISKS_MAX]; /* in front of the disks */
 	struct disk_identity identity[HELD_DISKS_MAX];
@@ -247,6 +247,11 @@ static inline struct store_file store_disk(struct store *s, unsigned int disk)
 {
 	return (struct store_file){ s->config.shared ? &disk_direct_ops : &disk_file_ops,
 				    &s->disk[disk] };
+}
+
+static inline struct hashes *store_hashes(const struct store *s)
+{
+	return backing_hashes(s->disks.backing);
 }
 
 /* How long a node may keep to itself what is on its disks, and leave unstored what it has heard.  A

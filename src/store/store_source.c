@@ -49,7 +49,9 @@ int store_check(struct store *s)
 
 int store_rest(const struct store *s)
 {
-	return s->guard == NULL ? 0 : guard_refresh(s->guard, true);
+	const int rc = s->guard == NULL ? 0 : guard_refresh(s->guard, true);
+
+	return rc == 0 ? hashes_store(store_hashes(s)) : rc;
 }
 
 int store_depart(struct store *s)
@@ -198,6 +200,9 @@ int store_accept(struct store *s, uint32_t peers_content)
 
 	if (rc == 0)
 		rc = store_bring_back(s);
+	/* The guest will build on what another program may have written, so no repair may take it back. */
+	if (rc == 0 && !verify_is_current(s))
+		rc = hashes_void(store_hashes(s));
 	if (rc != 0)
 		return rc;
 	store_lock_all(s);
@@ -254,7 +259,9 @@ int store_name_source(struct store *s, uint64_t peer_changed_ms)
 	pthread_rwlock_wrlock(&s->epochs.lock);
 	if (rc == 0 && !s->epochs.whole)
 		rc = -EUCLEAN;
-	if (rc >= 0)
+	if (rc >= 0) /* the order holds, whatever they say */
+		rc = hashes_void(store_hashes(s));
+	if (rc == 0)
 		rc = accept_disks(s, true, naming_time(s, peer_changed_ms));
 	if (rc == 0 && came_back)
 		rc = store_mark_whole(s);

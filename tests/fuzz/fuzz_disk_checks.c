@@ -72,7 +72,7 @@ static bool check_verification(const uint8_t *data, size_t size)
 				 .payload_bytes = size };
 	struct verify_state state;
 	uint64_t token;
-	bool named;
+	enum verify_places_kind kind;
 
 	switch (size == 0 ? 0 : verify_msg_type(&f)) {
 	case VERIFY_MSG_ASK:
@@ -92,9 +92,9 @@ static bool check_verification(const uint8_t *data, size_t size)
 		CHECK(memcmp(again + STORE_FRAME_HEADER_BYTES, data, size) == 0);
 		return true;
 	case VERIFY_MSG_PLACES:
-		if (verify_get_places(&f, &state.disputed, &named) != 0)
+		if (verify_get_places(&f, &state.disputed, &kind) != 0)
 			return false;
-		CHECK(verify_put_places(again, &state.disputed, named) ==
+		CHECK(verify_put_places(again, &state.disputed, kind) ==
 		      STORE_FRAME_HEADER_BYTES + size);
 		CHECK(memcmp(again + STORE_FRAME_HEADER_BYTES, data, size) == 0);
 		return true;

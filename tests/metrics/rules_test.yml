@@ -202,7 +202,7 @@ tests:
         exp_alerts:
           - exp_labels: {vm: web, node: alpha, severity: warning}
             exp_annotations:
-              summary: Verification has repaired the backup disks of web
+              summary: Verification has repaired the disks of web
               description: >-
                 A drive or another program has changed data. Check the drives of both nodes
                 ('smartctl', 'dmesg'); the store's log on the primary has the offsets.

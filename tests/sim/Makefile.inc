@@ -140,7 +140,8 @@ tests_sim_store_sim_SOURCES = \
 	tests/sim/store_snapshots.c \
 	tests/sim/store_world.h
 tests_sim_store_sim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=changes_mark \
-	-Wl,--wrap=formers_mark -Wl,--wrap=formers_store -Wl,--wrap=progress_proves
+	-Wl,--wrap=formers_mark -Wl,--wrap=formers_store -Wl,--wrap=progress_proves \
+	-Wl,--wrap=hashes_store
 tests_sim_store_sim_LDADD = $(REMUS_LIBS)
 
 # The same disks, and an administrator.  The simulation defines what link_source.c and

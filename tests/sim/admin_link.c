@@ -58,6 +58,11 @@ int verify_note_named(struct store *s)
 	return 0;
 }
 
+bool verify_is_current(struct store *)
+{
+	return true;
+}
+
 void verify_dispute(struct store *, struct place_range)
 {
 	world.primary->owed = world.broken != NO_VERIFICATION;

@@ -41,6 +41,8 @@ void nodes_init(void)
 		sim_file_init(&nodes[n].note, &nodes[n].host, SIM_MAP, PAIR_BYTES);
 		sim_file_init(&nodes[n].formers, &nodes[n].host, SIM_MAP,
 			      formers_file_bytes(&most));
+		sim_file_init(&nodes[n].hashes, &nodes[n].host, SIM_MAP,
+			      (2 + 2 * DISKS) * HASHES_FILE_BYTES_MIN);
 	}
 }
 
@@ -64,6 +66,7 @@ void start(struct node *n)
 		.region_bytes = REGION,
 		.journal = { &sim_file_ops, &n->journal },
 		.journal_bytes = JOURNAL_BYTES,
+		.hashes = { &sim_file_ops, &n->hashes },
 		.seed = draw(UINT64_MAX),
 	};
 
@@ -101,6 +104,7 @@ void stop(struct node *n, bool power_cut)
 	sim_file_power_cut(&n->journal);
 	sim_file_power_cut(&n->note);
 	sim_file_power_cut(&n->formers);
+	sim_file_power_cut(&n->hashes);
 }
 
 void hold_anew(void)
@@ -318,6 +322,18 @@ static void hear(struct node *to, const struct node *from)
 		backing_confirmed(to->b, to->heard);
 }
 
+/* As a verification does: its reads write back what the cache has. */
+static void check_hashes(struct node *n)
+{
+	const struct hash_row row = { .disk = (unsigned int)draw(DISKS), .bytes = DISK_BYTES };
+
+	if (n->b == NULL || backing_flush(n->b) != 0)
+		return;
+	if (hashes_check_data(backing_hashes(n->b), &row, n->disks[row.disk].bytes) != DISK_BYTES)
+		violate("%s has a wrong hash of disk %u", name(n), row.disk);
+	world.n->hashes++;
+}
+
 /* ---- steps ---- */
 static void step_protected(void)
 {
@@ -361,6 +377,8 @@ static void one_step(uint64_t which)
 {
 	if (which < 25)
 		guest_writes();
+	else if (which < 28)
+		check_hashes(chance(50) ? now.owner : now.other);
 	else if (which < 40)
 		guest_reads();
 	else if (which < 45)
@@ -400,6 +418,7 @@ void nodes_reset(void)
 		sim_file_clear(&nodes[n].journal);
 		sim_file_clear(&nodes[n].note);
 		sim_file_clear(&nodes[n].formers);
+		sim_file_clear(&nodes[n].hashes);
 	}
 	now.sealed = now.sent = now.acked = now.journalled = now.outside = 0;
 	now.paired = false;

@@ -11,7 +11,7 @@
 
 struct node {
 	struct sim_host host;
-	struct sim_file disks[DISKS], maps[DISKS], journal, note, formers;
+	struct sim_file disks[DISKS], maps[DISKS], journal, note, formers, hashes;
 	struct pair pair;
 	struct backing *b; /* NULL: down */
 	bool rolled_back;  /* since its last copy */

@@ -35,6 +35,7 @@ static const char *const rules[RULES] = {
 	[FORMERS_TRUSTED] = "formers-trusted",
 	[TRUST_ANY_MAP] = "trust-any-map",
 	[FORGET_NEW_WRITES] = "forget-new-writes",
+	[HASHES_UNSTORED] = "hashes-unstored",
 };
 
 bool __real_changes_mark(struct changes *c, uint64_t offset, uint64_t bytes);
@@ -60,6 +61,14 @@ int __wrap_formers_store(struct formers *f);
 int __wrap_formers_store(struct formers *f)
 {
 	return world.broken == FORMERS_UNSTORED ? 0 : __real_formers_store(f);
+}
+
+int __real_hashes_store(struct hashes *h);
+int __wrap_hashes_store(struct hashes *h);
+
+int __wrap_hashes_store(struct hashes *h)
+{
+	return world.broken == HASHES_UNSTORED && chance(50) ? 0 : __real_hashes_store(h);
 }
 
 bool __real_progress_proves(const struct disk_progress *theirs, const struct disk_progress *ours);
@@ -129,11 +138,12 @@ static void print_counts(const void *counts)
 	       " power_cuts=%" PRIu64 " store_deaths=%" PRIu64 " resyncs=%" PRIu64
 	       " resync_cuts=%" PRIu64 " recover_cuts=%" PRIu64
 	       " step_cuts=%" PRIu64 " resynced=%" PRIu64 " of_regions=%" PRIu64
-	       " returns=%" PRIu64 " rollbacks=%" PRIu64 " rollbacks_noticed=%" PRIu64,
+	       " returns=%" PRIu64 " rollbacks=%" PRIu64 " rollbacks_noticed=%" PRIu64
+	       " hashes=%" PRIu64,
 	       n->schedules, n->steps, n->reads, n->epochs, n->takeovers,
 	       n->cold_boots, n->power_cuts, n->store_deaths, n->resyncs,
 	       n->resync_cuts, n->recover_cuts, n->step_cuts, n->resynced,
-	       n->regions, n->returns, n->rollbacks, n->rollbacks_noticed);
+	       n->regions, n->returns, n->rollbacks, n->rollbacks_noticed, n->hashes);
 }
 
 static void break_it(unsigned int rule)

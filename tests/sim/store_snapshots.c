@@ -5,7 +5,7 @@
 
 #include "store_nodes.h"
 
-#define FILES (2 * DISKS + 3)
+#define FILES (2 * DISKS + 4)
 
 static struct {
 	bool taken;
@@ -15,7 +15,7 @@ static struct {
 static struct sim_file *file_of(size_t node, unsigned int i)
 {
 	struct node *n = &nodes[node];
-	struct sim_file *const state[] = { &n->journal, &n->note, &n->formers };
+	struct sim_file *const state[] = { &n->journal, &n->note, &n->formers, &n->hashes };
 
 	if (i < DISKS)
 		return &n->disks[i];

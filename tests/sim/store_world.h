@@ -15,6 +15,7 @@
  * one epoch, which the guest's owner had committed; nothing is missing that was flushed
  * and acknowledged to the outside; after a resync, by nothing but the maps, both disks
  * are equal, also if the other node was rolled back; and without a rollback the maps are trusted.
+ * A valid hash is that of what the disk has.
  */
 #ifndef STORE_WORLD_H
 #define STORE_WORLD_H
@@ -50,13 +51,14 @@ enum rule {
 	FORMERS_TRUSTED,
 	TRUST_ANY_MAP,
 	FORGET_NEW_WRITES,
+	HASHES_UNSTORED,
 	RULES
 };
 
 struct counts {
 	uint64_t schedules, steps, reads, epochs, takeovers, cold_boots,
 		power_cuts, store_deaths, resyncs, resync_cuts, recover_cuts, step_cuts, resynced, regions,
-		returns, rollbacks, rollbacks_noticed;
+		returns, rollbacks, rollbacks_noticed, hashes;
 };
 
 struct world {

@@ -10,5 +10,5 @@ set -eu
 sim store_sim
 holds --schedules 500 --seed "${REMUS_SIM_SEED:-1}"
 happened reads epochs takeovers cold_boots power_cuts store_deaths resyncs \
-	resync_cuts recover_cuts step_cuts returns rollbacks rollbacks_noticed
+	resync_cuts recover_cuts step_cuts returns rollbacks rollbacks_noticed hashes
 replays_alike

@@ -11,7 +11,7 @@ PATIENCE_S=60
 # Between the samples.  A change of the file below a loop device is silent.
 at=25064k
 rots() { printf X | dd of="$dir/$1.drive" bs=1 seek=$((${at%k} << 10)) conv=notrunc status=none; }
-is_good() { qemu-io -r -U -f raw -c "read -q -P 0 $at 512" "$dir/$1.drive" >/dev/null; }
+is_good() { qemu-io -r -U -f raw -c "read -q -P 5 $at 512" "$dir/$1.drive" >/dev/null; }
 serves() { is "$1" ticket "alone.$1." && is "$1" gate_state open; }
 differ() { is "$1" state syncing && is "$1" unfit_kind disks-differ && is "$2" state standby; }
 is_clean() { is a disks_differ_bytes 0 && is b disks_differ_bytes 0; }
@@ -25,6 +25,9 @@ truncate -s 32M "$dir/b.drive"
 volume a "$dir/a.drive"
 volume b "$dir/b.drive"
 pair
+writes a 5 "$at" # so the place has no hash
+await is_good a
+await is_good b
 eventually "the dirty bitmaps are empty" is_clean
 rots b
 refuses "nothing was overwritten" a verify

@@ -1,18 +1,20 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # remusctl verify with two real remusd and their confined stores.
-for tool in nbdkit losetup; do
+for tool in nbdkit losetup qemu-io; do
 	command -v "$tool" >/dev/null || { echo "no $tool"; exit 77; }
 done
 # shellcheck source=tests/pair/two_nodes.sh
 . "$(dirname "$0")/../pair/two_nodes.sh"
+# shellcheck source=tests/pair/own_sendmail.sh
+. "$(dirname "$0")/../pair/own_sendmail.sh"
 export REMUS_STORE_PLUGIN=$build/src/remus-store.so
 [ -e "$REMUS_STORE_PLUGIN" ] || { echo "built without remus-store"; exit 77; }
 
 # The disks are loop devices.  A change of the file below one is what a failing drive does: no
 # program has opened the disk, and its page cache still has the good bytes.
 loops=()
-trap 'losetup -d "${loops[@]}" 2>/dev/null || :; end' EXIT
+trap 'losetup -d "${loops[@]}" 2>/dev/null || :; umount /usr/sbin "$dir/real" && end' EXIT
 # 24 MB of data, then zeroes, then data that end within a block.
 head -c 24M /dev/urandom >"$dir/a/disk"
 head -c 1536 /dev/urandom | dd of="$dir/a/disk" bs=1M seek=32 status=none
@@ -29,9 +31,22 @@ set_key() {
 		echo "$1 = $2" >>"$dir/$n/vm1.conf"
 	done
 }
-damage() { # NODE KILOBYTE [KILOBYTES]
+rot() { # NODE KILOBYTE [KILOBYTES]
 	dd if=/dev/urandom of="$dir/$1/disk" bs=1K seek="$2" count="${3:-1}" conv=notrunc status=none
 }
+has_noise() { cmp -s -i "$(($2 << 10)):0" -n "$(($3 << 10))" "$dir/$1/disk" "$dir/noise"; }
+# The guest writes there first, so that no hash tells which node is wrong.
+damage() { # NODE KILOBYTE [KILOBYTES]
+	local n
+	head -c "${3:-1}K" /dev/urandom >"$dir/noise"
+	qemu-io -f raw -c "write -q -s $dir/noise ${2}k ${3:-1}k" -c flush \
+		"nbd+unix:///disk0?socket=$dir/$primary/run/vm1.nbd"
+	for n in a b; do
+		await has_noise "$n" "$2" "${3:-1}"
+	done
+	rot "$@"
+}
+primary=a
 verifies() { # NODE EXIT TEXT [OPTION...]
 	local code=0
 	ctl "$1" verify vm1 --config-dir "$dir/$1" "${@:4}" >"$dir/out" 2>&1 || code=$?
@@ -63,6 +78,23 @@ verifies a 0 "verify: equal"
 await above a verify_completed_at 0
 await is b verify_completed_at "$(value a verify_completed_at)"
 
+echo "rot on either node is mended from the other, with an event and an alert"
+printf '#!/bin/sh\ncat >>%s/mail\n' "$dir" >/usr/sbin/sendmail
+chmod +x /usr/sbin/sendmail
+admin_gives a 0 'a test message is sent' alert admin@example.com
+good=$(sha256sum <"$dir/a/disk")
+rot a 5000
+rot b 30000
+verifies b 6 "repaired: 131.1 kB"
+same
+[ "$(sha256sum <"$dir/a/disk")" = "$good" ] || fail "the good data were overwritten"
+await grep -q "repaired from the other node: check the drives of [ab]" "$dir/mail"
+for n in a b; do
+	await grep -q "was repaired: check the drives of $n" "$dir/a.log"
+done
+ctl a report vm1 | grep -q "Damage on .* disk was repaired" || fail "the report has no event"
+await is a state protected
+
 echo "damage in data, in zeroes and at the end; asked on the backup"
 damage b 5000
 damage b 30000
@@ -83,13 +115,13 @@ grep -q "the disks differ" "$dir/out" || fail "move: $(cat "$dir/out")"
 echo "the primary is named"
 ctl a source vm1 --config-dir "$dir/a" >/dev/null
 for n in a b; do
-	await is "$n" verify_repaired_bytes 132608
+	await is "$n" verify_repaired_bytes 263680
 	await grep -q "132608 bytes of the disks differed" "$dir/$n.log"
 	ctl "$n" status vm1 | grep -q '^  verified .*132.6 kB differed, repaired; next' ||
 		fail "$n: $(ctl "$n" status vm1)"
 	ctl "$n" report vm1 | grep -q 'last verified.*differed' || fail "$n: the report"
 	ctl "$n" metrics --config-dir "$dir/$n" |
-		grep -q '^remus_verify_repaired_bytes_total.* 132608$' || fail "$n: the metrics"
+		grep -q '^remus_verify_repaired_bytes_total.* 263680$' || fail "$n: the metrics"
 done
 await is a state protected
 same
@@ -144,9 +176,16 @@ restart b
 await is b verify_state idle
 await above b verify_completed_at $((EPOCHSECONDS + 1))
 
-echo "the primary's drive rots: the good data survive the schedule and restarts, and can be named"
-good=$(sha256sum <"$dir/a/disk")
+echo "the primary's drive rots: the good data survive restarts, and can be named"
+primary=b
+set_key verify 0
+restart a
+restart b
+await is b state protected
+await is b verify_state idle
 damage b 5064 # between the samples, or the restart finds it
+good=$(sha256sum <"$dir/a/disk")
+verifies b 1 "nothing was overwritten"
 await is b unfit_kind disks-differ
 restart a
 restart b

@@ -295,8 +295,7 @@ static enum ctl_exit report(const struct ctl *ctl, const struct verify_status *s
 		ctl_print_json(j);
 		json_decref(j);
 	} else if (s->differed_bytes > 0) {
-		printf("%s: verify: repaired: %s of %s differed; the backup has the primary's data "
-		       "again\n",
+		printf("%s: verify: repaired: %s of %s differed; the disks are equal again\n",
 		       ctl->vm, show_bytes((double)s->differed_bytes, n, sizeof(n)), total);
 	} else {
 		printf("%s: verify: equal: %s compared\n", ctl->vm, total);

@@ -14,6 +14,7 @@ struct backing {
 	struct backing_config config;
 	struct changes *changes[HELD_DISKS_MAX];
 	struct formers *formers;
+	struct hashes *hashes;
 	struct journal *journal;
 	bool flushed; /* in the epoch that is being added */
 	bool equal;   /* both nodes' disks, but for epochs that are on their way */
@@ -23,6 +24,16 @@ struct backing {
 	struct journal_label label;
 	pthread_mutex_t view; /* for changes of label.progress; nothing blocks under it */
 };
+
+static int open_hashes(struct backing *b)
+{
+	struct hashes_config c = { .file = b->config.hashes,
+				   .region_bytes = b->config.region_bytes };
+
+	for (unsigned int i = 0; i < b->config.disks; i++)
+		c.disk_bytes[i] = b->config.disk[i].bytes;
+	return c.file.ops == NULL ? 0 : hashes_open(&b->hashes, &c, b->changes);
+}
 
 int backing_open(struct backing **out, const struct backing_config *c)
 {
@@ -38,6 +49,8 @@ int backing_open(struct backing **out, const struct backing_config *c)
 				  c->region_bytes);
 	if (rc == 0)
 		rc = formers_open(&b->formers, &c->formers, b->changes);
+	if (rc == 0)
+		rc = open_hashes(b);
 	if (rc == 0)
 		rc = journal_open(&b->journal, &c->journal, c->journal_bytes, c->seed);
 	if (rc == 0 && backing_knows_progress(b))
@@ -56,6 +69,7 @@ void backing_close(struct backing *b)
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		changes_close(b->changes[i]);
 	formers_close(b->formers);
+	hashes_close(b->hashes);
 	journal_close(b->journal);
 	pthread_mutex_destroy(&b->view);
 	free(b);
@@ -183,8 +197,10 @@ int backing_check_landmarks(struct backing *b)
 /* ---- the disks ---- */
 int backing_grow(struct backing *b, unsigned int disk, uint64_t bytes)
 {
-	int rc = changes_grow(b->changes[disk], bytes);
+	int rc = hashes_resize(b->hashes, disk, bytes);
 
+	if (rc == 0)
+		rc = changes_grow(b->changes[disk], bytes);
 	if (rc != 0)
 		return rc;
 	b->config.disk[disk].bytes = bytes;
@@ -209,6 +225,11 @@ int backing_set_disk(struct backing *b, unsigned int disk, const struct backing_
 
 	if (rc != 0)
 		return rc;
+	rc = hashes_resize(b->hashes, disk, d->bytes);
+	if (rc != 0) {
+		changes_close(map);
+		return rc;
+	}
 	backing_drop_landmarks(b);
 	changes_close(b->changes[disk]);
 	b->changes[disk] = map;
@@ -267,6 +288,7 @@ static bool mark_run(struct backing *b, const struct run *r, uint64_t landmark_b
 {
 	landmarks_touch(&b->label.landmarks, r, landmark_bytes);
 	formers_mark(b->formers, r->disk, r->offset, r->bytes);
+	hashes_mark(b->hashes, r->disk, r->offset, r->bytes);
 	return changes_mark(b->changes[r->disk], r->offset, r->bytes);
 }
 
@@ -294,6 +316,7 @@ static int write_run(void *ctx, const struct run *r)
 {
 	const struct backing *b = ctx;
 	const struct store_file *f;
+	int rc;
 
 	if ((unsigned int)r->kind == RUN_BARRIER)
 		return backing_flush(b);
@@ -301,8 +324,11 @@ static int write_run(void *ctx, const struct run *r)
 		return 0;
 	f = &b->config.disk[r->disk].file;
 	if (r->kind == EXTENT_DATA)
-		return store_file_writev(f, r->offset, r->iov, r->iovs);
-	return store_file_zero(f, r->offset, r->bytes, r->kind == EXTENT_ZERO);
+		rc = store_file_writev(f, r->offset, r->iov, r->iovs);
+	else
+		rc = store_file_zero(f, r->offset, r->bytes, r->kind == EXTENT_ZERO);
+	hashes_mark(b->hashes, r->disk, r->offset, r->bytes);
+	return rc;
 }
 
 int backing_flush(const struct backing *b)
@@ -448,6 +474,8 @@ int backing_tidy(struct backing *b)
 
 	if (rc == 0)
 		rc = formers_store(b->formers);
+	if (rc == 0)
+		rc = hashes_store(b->hashes);
 	for (unsigned int i = 0; rc == 0 && i < b->config.disks; i++)
 		rc = changes_tidy(b->changes[i]);
 	return rc;
@@ -516,4 +544,9 @@ struct changes *backing_changes(struct backing *b, unsigned int disk)
 struct formers *backing_formers(struct backing *b)
 {
 	return b->formers;
+}
+
+struct hashes *backing_hashes(const struct backing *b)
+{
+	return b->hashes;
 }

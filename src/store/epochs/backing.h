@@ -21,6 +21,7 @@
 
 #include "changes.h"
 #include "formers.h"
+#include "hashes.h"
 #include "held.h"
 #include "journal.h"
 
@@ -36,6 +37,7 @@ struct backing_config {
 	struct store_file journal;
 	uint64_t journal_bytes;
 	struct formers_config formers; /* zeroes: none are kept */
+	struct store_file hashes; /* zeroes: none are kept */
 	uint64_t seed; /* random */
 	bool lazy; /* end() makes no epoch durable; settling does, as ever */
 	/* Both nodes write to these very disks, one at a time.  Nothing is marked, and
@@ -151,5 +153,6 @@ uint64_t backing_bytes(const struct backing *b, unsigned int disk);
 /* What the other node may lack, complete when the journal is empty. */
 struct changes *backing_changes(struct backing *b, unsigned int disk);
 struct formers *backing_formers(struct backing *b); /* as complete as these */
+struct hashes *backing_hashes(const struct backing *b); /* from any thread; may be NULL */
 
 #endif

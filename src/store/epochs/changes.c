@@ -319,6 +319,11 @@ static bool differs(const struct changes *c, uint64_t region)
 		1) != 0;
 }
 
+bool changes_has(const struct changes *c, uint64_t offset)
+{
+	return differs(c, offset >> c->region_log2);
+}
+
 bool changes_next(const struct changes *c, uint64_t from, uint64_t *offset,
 		  uint64_t *bytes)
 {

@@ -68,6 +68,8 @@ void changes_forget(struct changes *c, uint64_t offset, uint64_t bytes);
  * before its next write. */
 int changes_tidy(struct changes *c);
 
+/* Whether the region of this byte may differ. */
+[[nodiscard]] bool changes_has(const struct changes *c, uint64_t offset);
 /* The first regions in a row that begin at or above `from` and may differ, in bytes.
  * False: none. */
 bool changes_next(const struct changes *c, uint64_t from, uint64_t *offset,

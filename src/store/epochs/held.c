@@ -365,6 +365,14 @@ bool held_open_overlaps(const struct held *h, unsigned int disk, uint64_t offset
 	return false;
 }
 
+bool held_overlaps(const struct held *h, unsigned int disk, uint64_t offset, uint64_t bytes)
+{
+	for (const struct layer *l = open_layer(h); l != NULL; l = TAILQ_PREV(l, layers, entry))
+		if (extents_first(l->disks[disk], offset, bytes) != NULL)
+			return true;
+	return false;
+}
+
 int held_seal(struct held *h, uint64_t epoch, struct held_epoch *out)
 {
 	struct layer *l, *next;

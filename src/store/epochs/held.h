@@ -66,6 +66,9 @@ int64_t held_read_at(const struct held *h, uint64_t epoch, unsigned int disk,
 bool held_any_at(const struct held *h, uint64_t epoch, unsigned int disk);
 /* One comparison: is anything held of this disk at all? */
 bool held_any(const struct held *h, unsigned int disk);
+/* Are any of these bytes held? */
+[[nodiscard]] bool held_overlaps(const struct held *h, unsigned int disk, uint64_t offset,
+				 uint64_t bytes);
 /* Has the open epoch written any of these bytes? */
 bool held_open_overlaps(const struct held *h, unsigned int disk, uint64_t offset, uint64_t bytes);
 

@@ -12,6 +12,7 @@
 #define BLOCK 4096u
 #define TORN UINT64_C(1)
 #define FORMERS UINT64_C(2)
+#define HASHES UINT64_C(4)
 
 struct slot {
 	uint64_t magic, count, id, offered, flags, disks, sum;
@@ -25,7 +26,8 @@ static int note(struct pair *p, const struct pair *as)
 		.count = htole64(p->count + 1),
 		.id = htole64(as->id),
 		.offered = htole64(as->offered),
-		.flags = htole64((as->whole ? 0 : TORN) | (as->formers ? FORMERS : 0)),
+		.flags = htole64((as->whole ? 0 : TORN) | (as->formers ? FORMERS : 0) |
+				 (as->hashes ? HASHES : 0)),
 		.disks = htole64(as->disks),
 	};
 	int rc;
@@ -90,18 +92,19 @@ int pair_forget(struct pair *p, uint64_t disks)
 	struct pair as = *p;
 
 	as.id = as.offered = 0;
-	as.formers = false;
+	as.formers = as.hashes = false;
 	as.progress = (struct disk_progress){ 0 };
 	as.disks = disks;
 	return note(p, &as);
 }
 
-int pair_note_formers(struct pair *p, bool kept)
+int pair_note_marked(struct pair *p, bool formers, bool hashes)
 {
 	struct pair as = *p;
 
-	as.formers = kept;
-	return p->formers == kept ? 0 : note(p, &as);
+	as.formers = formers;
+	as.hashes = hashes;
+	return p->formers == formers && p->hashes == hashes ? 0 : note(p, &as);
 }
 
 int pair_open(struct pair *p, const struct store_file *f)
@@ -130,6 +133,7 @@ int pair_open(struct pair *p, const struct store_file *f)
 		p->offered = le64toh(s.offered);
 		p->whole = (le64toh(s.flags) & TORN) == 0;
 		p->formers = (le64toh(s.flags) & FORMERS) != 0;
+		p->hashes = (le64toh(s.flags) & HASHES) != 0;
 		p->disks = le64toh(s.disks);
 	}
 	/* A first note that was torn by a loss of power leaves the other slot empty:

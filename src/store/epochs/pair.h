@@ -43,6 +43,7 @@ struct pair {
 	/* The former copies have had every mark.  A version that knows none of them notes an
 	 * id, without this flag, before any mark goes. */
 	bool formers;
+	bool hashes; /* the same of hashes.h, and the disks are those that were hashed */
 	/* Of a former copy's id, also when that is ours again: as it was when the id was left. */
 	struct disk_progress progress;
 	struct disk_line line; /* of the copy under way; not stored */
@@ -66,7 +67,7 @@ int pair_note_disks(struct pair *p, uint64_t disks);
 int pair_keep_ids(struct pair *p, uint64_t disks);
 /* They are these, and have nothing in common with any others.  Always writes. */
 int pair_forget(struct pair *p, uint64_t disks);
-int pair_note_formers(struct pair *p, bool kept);
+int pair_note_marked(struct pair *p, bool formers, bool hashes);
 /* Whether the maps for these ids and for another node's say where the two differ. */
 bool pair_matches(const struct pair *p, uint64_t its_id, uint64_t its_offered);
 

@@ -6,7 +6,9 @@ int pairing_open(struct backing *b, struct pair *p)
 	struct formers *f = backing_formers(b);
 	int rc = formers_trim(f, p->formers ? formers_keep(f) : 0);
 
-	return rc == 0 ? pair_note_formers(p, formers_keep(f) > 0) : rc;
+	if (rc == 0 && !p->hashes)
+		rc = hashes_void(backing_hashes(b));
+	return rc == 0 ? pair_note_marked(p, formers_keep(f) > 0, backing_hashes(b) != NULL) : rc;
 }
 
 struct disk_progress pairing_progress(struct backing *b, const struct pair *p)

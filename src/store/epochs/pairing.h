@@ -24,7 +24,7 @@
 #include "pair.h"
 #include "todo.h"
 
-/* After both were opened: former copies that may have missed a mark are forgotten. */
+/* After both were opened: former copies and hashes that may have missed a mark are forgotten. */
 int pairing_open(struct backing *b, struct pair *p);
 
 /* The progress that belongs to our id. */

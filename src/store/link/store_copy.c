@@ -242,17 +242,14 @@ static int send_run(struct sending *x, const struct piece *p, size_t from, size_
 }
 
 /* Blocks of zeroes go as trims: a device does not say which of them are unmapped. */
-static int send_data(struct sending *x, const struct piece *p)
+static int send_blocks(struct sending *x, const struct piece *p, size_t from, size_t end)
 {
-	size_t from = 0, at = 0;
+	size_t at = from;
 	bool zero = false;
-	int rc = store_read_at(x->store, p->epoch, p->disk, p->at, x->piece, p->bytes);
+	int rc = 0;
 
-	if (rc != 0)
-		return link_fail(x->link, rc, "disk %s cannot be read: %s",
-				 x->store->config.disk[p->disk].name, strerror(-rc));
-	while (rc == 0 && at < p->bytes) {
-		size_t n = p->bytes - at < DISK_ZERO_BLOCK ? p->bytes - at : DISK_ZERO_BLOCK;
+	while (rc == 0 && at < end) {
+		size_t n = min_u64(end - at, DISK_ZERO_BLOCK);
 		bool z = all_zeroes(x->piece + at, n);
 
 		if (z != zero && at > from) {
@@ -262,7 +259,50 @@ static int send_data(struct sending *x, const struct piece *p)
 		zero = z;
 		at += n;
 	}
-	return rc == 0 ? send_run(x, p, from, at, zero) : rc;
+	return rc == 0 && at > from ? send_run(x, p, from, at, zero) : rc;
+}
+
+/* Records the hashes of the piece from `from` on, as it was read into `data` (NULL: zeroes).  Returns
+ * where the first unit begins that is damaged here, and may be good on the backup; else p->bytes. */
+static uint64_t find_damage(struct sending *x, const struct piece *p, const uint8_t *data,
+			    uint64_t from)
+{
+	struct store *s = x->store;
+	const bool backup_is_blank = x->source.heard && (x->source.theirs.content >> p->disk & 1) == 0;
+	bool is_on_disk;
+
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	is_on_disk = s->epochs.link == x->link && !held_any(s->epochs.held, p->disk);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	for (; is_on_disk && from < p->bytes; from += HASH_UNIT_MAX) {
+		const struct hash_row rest = { &x->watch, p->disk, p->at + from, p->bytes - from };
+
+		from += hashes_check_data(store_hashes(s), &rest, data != NULL ? data + from : NULL);
+		if (!backup_is_blank)
+			return from;
+	}
+	return p->bytes;
+}
+
+/* A damaged unit is left out, and verification mends it from the backup if that has its data. */
+static int send_data(struct sending *x, const struct piece *p)
+{
+	int rc = store_read_at(x->store, p->epoch, p->disk, p->at, x->piece, p->bytes);
+
+	if (rc != 0)
+		return link_fail(x->link, rc, "disk %s cannot be read: %s",
+				 x->store->config.disk[p->disk].name, strerror(-rc));
+	for (uint64_t from = 0, to; rc == 0 && from < p->bytes; from = to + HASH_UNIT_MAX) {
+		to = find_damage(x, p, x->piece, from);
+		x->has_spared |= to < p->bytes;
+		if (to < p->bytes)
+			rc = verify_note_difference(
+				x->store, place_range(p->disk, p->at + to,
+						      min_u64(HASH_UNIT_MAX, p->bytes - to)));
+		if (rc == 0)
+			rc = send_blocks(x, p, from, to);
+	}
+	return rc;
 }
 
 /* Bytes from p->at on that take no room on the disk, and are held nowhere either. */
@@ -286,27 +326,45 @@ size_t copy_piece_bytes(const struct store *s)
 	return s->region_bytes < CHUNK_BYTES ? CHUNK_BYTES : s->region_bytes;
 }
 
+/* p->bytes becomes what is a hole, up to the first region that should have data. */
+static void take_hole(struct sending *x, struct piece *p)
+{
+	struct store *s = x->store;
+	struct todo *todo = s->epochs.todo[p->disk];
+	const uint64_t bytes = p->bytes = hole(s, p);
+
+	if (bytes == 0)
+		return;
+	todo_take(todo, p->at, bytes);
+	/* Still?  What is written from here on is marked again. */
+	p->bytes = hole(s, p) == bytes ? find_damage(x, p, NULL, 0) : 0;
+	if (p->bytes == bytes)
+		return;
+	p->bytes = p->bytes / s->region_bytes * s->region_bytes;
+	todo_mark(todo, p->at + p->bytes, bytes - p->bytes);
+}
+
 /* The first regions of a row, as many as are one piece; p->bytes says how many. */
 static int copy_piece(struct sending *x, struct piece *p)
 {
 	struct store *s = x->store;
-	struct todo *todo = s->epochs.todo[p->disk];
-	uint64_t row = p->bytes;
-	const struct run none = { .disk = p->disk, .kind = EXTENT_TRIM,
-				  .offset = p->at, .bytes = p->bytes = hole(s, p) };
+	const uint64_t row = p->bytes;
+	int rc;
 
-	if (p->bytes > 0) {
-		todo_take(todo, p->at, p->bytes);
-		/* Still?  What is written from here on is marked again. */
-		if (hole(s, p) == p->bytes)
-			return records_put(&x->out, &none);
-		todo_mark(todo, p->at, p->bytes);
-	}
-	p->bytes = copy_piece_bytes(s);
-	if (p->bytes > row)
-		p->bytes = row;
-	todo_take(todo, p->at, p->bytes);
-	return send_data(x, p);
+	hashes_watch(store_hashes(s), &x->watch, p->disk, p->at, row);
+	take_hole(x, p);
+	hashes_unwatch(store_hashes(s), &x->watch);
+	if (p->bytes > 0)
+		return records_put(&x->out, &(struct run){ .disk = p->disk,
+							   .kind = EXTENT_TRIM,
+							   .offset = p->at,
+							   .bytes = p->bytes });
+	p->bytes = min_u64(copy_piece_bytes(s), row);
+	hashes_watch(store_hashes(s), &x->watch, p->disk, p->at, p->bytes);
+	todo_take(s->epochs.todo[p->disk], p->at, p->bytes);
+	rc = send_data(x, p);
+	hashes_unwatch(store_hashes(s), &x->watch);
+	return rc;
 }
 
 /* The backup may forget its marks of regions that the guest has not written since the copy began.

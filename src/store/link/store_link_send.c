@@ -245,7 +245,9 @@ static int add(void *ctx, const struct run *r)
 
 int send_repairs(struct sending *x, uint64_t epoch)
 {
-	return x->has_cut ? 0 : verify_epoch_begins(x->link, epoch, x->plan.all, add, &x->out);
+	const bool copied_all = x->plan.all && !x->has_spared;
+
+	return x->has_cut ? 0 : verify_epoch_begins(x->link, epoch, copied_all, add, &x->out);
 }
 
 /* The oldest epoch that was not sent.  It stays until it was given back. */
@@ -337,6 +339,8 @@ static int send_epoch(struct sending *x, uint64_t epoch)
 		rc = copy_rest(x, epoch);
 		x->sent = epoch;
 		x->first_sent = true;
+		if (rc == 0 && x->has_spared) /* perhaps only now */
+			rc = send_repairs(x, epoch);
 	}
 	while (rc == 0 && x->sent < epoch)
 		rc = send_layer(x, &end);

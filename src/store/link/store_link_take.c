@@ -55,6 +55,7 @@ struct taking {
 	struct former_coming former;
 	struct link_source source;
 	struct block_reader *blocks;
+	struct hash_follower hashed;
 };
 
 /* ---- the beginning ---- */
@@ -239,6 +240,7 @@ static int overwrite(void *ctx, const struct run *r)
 	if (rc != 0)
 		return link_fail(t->link, rc, "disk %s cannot be written: %s",
 				 t->store->config.disk[r->disk].name, strerror(-rc));
+	hashes_follow(store_hashes(t->store), &t->hashed, r);
 	return 0;
 }
 
@@ -648,6 +650,7 @@ int link_take(struct link *l, uint64_t memory)
 	drop_rest(t);
 	records_in_fini(&t->in);
 	free(t->blocks);
+	free(t->hashed.region);
 	free(t);
 	return rc;
 }

@@ -23,7 +23,9 @@ struct store_peer {
 	pthread_cond_t replied;
 	struct letter request, reply; /* the newest that came; under worker.lock */
 	struct letter serving;	      /* the thread's */
-	uint64_t asked;		      /* under `changing`, as is `frame` */
+	uint8_t reply_frame[STORE_FRAME_MAX]; /* the thread's too */
+	pthread_mutex_t asking;		      /* from a request to its reply; for the rest */
+	uint64_t asked;
 	uint8_t frame[STORE_FRAME_MAX];
 };
 
@@ -78,54 +80,98 @@ int store_peer_link(struct store *s, uint64_t *link, char *err, size_t err_bytes
 				 "runs: upgrade it first");
 }
 
-/* 0, -EAGAIN: none has come yet, or -EREMOTEIO with a line. */
-static int await_reply(struct store_peer *p, uint64_t link, char *err, size_t err_bytes)
+/* 0, -EAGAIN: none has come yet, or -EREMOTEIO with a line.  `data` gets what PEER_READ has read. */
+static int await_reply(struct store_peer *p, uint64_t link, const struct iovec *data, char *err,
+		       size_t err_bytes)
 {
 	struct letter *r = &p->reply;
-	int rc = -EAGAIN;
+	int rc = 0;
 
 	pthread_mutex_lock(&p->worker.lock);
 	if (r->link != link || r->msg.id != p->asked)
 		thread_wait_until(&p->replied, &p->worker.lock, now_mono_ns() + POLL_NS);
-	if (r->link == link && r->msg.id == p->asked) {
+	if (r->link != link || r->msg.id != p->asked) {
+		rc = -EAGAIN;
+	} else if (r->msg.failed || (data != NULL && r->msg.data_bytes != data->iov_len)) {
 		replace_unprintable((char *)r->data, r->msg.data_bytes);
-		rc = !r->msg.failed ? 0 :
-				      set_err(err, err_bytes, -EREMOTEIO, "on the backup: %.*s",
-					      (int)r->msg.data_bytes, (const char *)r->data);
+		rc = set_err(err, err_bytes, -EREMOTEIO, "on the backup: %.*s",
+			     (int)r->msg.data_bytes, (const char *)r->data);
+	} else if (data != NULL) {
+		memcpy(data->iov_base, r->data, data->iov_len);
 	}
 	pthread_mutex_unlock(&p->worker.lock);
 	return rc;
 }
 
-int store_peer_ask(struct store *s, uint64_t link, struct peer_msg *m, char *err, size_t err_bytes)
+static int ask(struct store *s, uint64_t link, struct peer_msg *m, const struct iovec *data,
+	       char *err, size_t err_bytes)
 {
 	struct store_peer *p = s->peer;
 	int rc = -EAGAIN;
 
+	pthread_mutex_lock(&p->asking);
 	m->id = ++p->asked;
 	if (verify_send(s, link, p->frame, peer_msg_put(p->frame, m)))
 		while (rc == -EAGAIN && store_peer_alive(s, link))
-			rc = await_reply(p, link, err, err_bytes);
+			rc = await_reply(p, link, data, err, err_bytes);
+	pthread_mutex_unlock(&p->asking);
 	return rc != -EAGAIN ? rc :
 			       set_err(err, err_bytes, -ECONNRESET,
 				       "the connection to the backup was lost: try again when "
 				       "the VM is protected");
 }
 
+int store_peer_ask(struct store *s, uint64_t link, struct peer_msg *m, char *err, size_t err_bytes)
+{
+	return ask(s, link, m, NULL, err, err_bytes);
+}
+
+int store_peer_read(struct store *s, uint64_t link, unsigned int disk, uint64_t at, void *buf,
+		    size_t bytes)
+{
+	struct peer_msg m = { .op = PEER_READ, .disk = disk, .at = at, .number = bytes };
+	char ignored[8]; /* the caller has the error of its own disk to tell */
+
+	return ask(s, link, &m, &(struct iovec){ buf, bytes }, ignored, sizeof(ignored));
+}
+
 /* ---- the backup ---- */
 
-static void serve(struct store *s, const struct letter *l)
+static int serve_read(struct store *s, struct letter *l, char *why, size_t why_bytes)
+{
+	const struct peer_msg *m = &l->msg;
+	int rc = -EINVAL;
+
+	if (store_is_tainted(s) || s->touched)
+		rc = -ESTALE;
+	else if (store_has_disk(s, m->disk) && m->number <= sizeof(l->data) &&
+		 m->at + m->number <= s->disk[m->disk].bytes)
+		rc = store_read_at(s, STORE_NEWEST, m->disk, m->at, l->data, m->number);
+	return rc == 0 ? 0 : set_err(why, why_bytes, rc, "%s", strerror(-rc));
+}
+
+static void serve(struct store *s, struct letter *l)
 {
 	struct store_peer *p = s->peer;
 	struct peer_msg reply = { .reply = true, .id = l->msg.id };
 	char why[400] = "";
+	int rc;
 
 	pthread_mutex_lock(&s->changing.lock);
-	reply.failed = (l->msg.op == PEER_GROW ? store_resize_serve : store_new_serve)(
-			       s, l->link, &l->msg, why, sizeof(why)) != 0;
+	if (l->msg.op == PEER_READ)
+		rc = serve_read(s, l, why, sizeof(why));
+	else if (l->msg.op == PEER_GROW)
+		rc = store_resize_serve(s, l->link, &l->msg, why, sizeof(why));
+	else
+		rc = store_new_serve(s, l->link, &l->msg, why, sizeof(why));
+	reply.failed = rc != 0;
 	reply.data = (const uint8_t *)why;
 	reply.data_bytes = strlen(why);
-	verify_send(s, l->link, p->frame, peer_msg_put(p->frame, &reply));
+	if (rc == 0 && l->msg.op == PEER_READ) {
+		reply.data = l->data;
+		reply.data_bytes = l->msg.number;
+	}
+	verify_send(s, l->link, p->reply_frame, peer_msg_put(p->reply_frame, &reply));
 	pthread_mutex_unlock(&s->changing.lock);
 }
 
@@ -156,6 +202,7 @@ int store_peer_start(struct store *s)
 	if (p == NULL)
 		return -ENOMEM;
 	pthread_cond_init(&p->replied, NULL);
+	pthread_mutex_init(&p->asking, NULL);
 	rc = worker_start(&p->worker, run, s);
 	if (rc != 0)
 		store_peer_close(s);
@@ -168,6 +215,7 @@ void store_peer_close(struct store *s)
 		return;
 	worker_stop(&s->peer->worker, WORKER_FOREVER);
 	pthread_cond_destroy(&s->peer->replied);
+	pthread_mutex_destroy(&s->peer->asking);
 	free(s->peer);
 	s->peer = NULL;
 }

@@ -3,6 +3,7 @@
 #ifndef REMUS_STORE_SEND_H
 #define REMUS_STORE_SEND_H
 
+#include "hashes.h"
 #include "link_source.h"
 #include "pair.h"
 #include "records.h"
@@ -16,6 +17,7 @@ struct sending {
 	struct records_out out;
 	uint8_t *frame;	  /* STORE_FRAME_MAX */
 	uint8_t *piece;	  /* copy_piece_bytes() */
+	struct hash_watch watch; /* of that piece */
 	uint64_t memory;  /* the epoch that the backup goes on from; 0: none */
 	struct word have; /* HAVE, as it came */
 	bool has_formers, keeps_formers; /* this node; the backup */
@@ -23,6 +25,7 @@ struct sending {
 	struct link_source source;
 	bool begins; /* with an epoch that has all that the backup lacks */
 	uint64_t id;	  /* the copy's new pair id, once it was told */
+	bool has_spared; /* a damaged unit was left out */
 	bool based;	  /* the backup has noted it, and so have we */
 	bool first_sent;  /* the first epoch of a copy, or of shared disks */
 	/* All epochs up to this one are there; those up to `merge` come as a part of the

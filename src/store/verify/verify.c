@@ -92,6 +92,7 @@ static void hear_backup(struct verifier *v, uint64_t link)
 	if (v->link != link) {
 		verify_meet(&v->state, &v->heard, v->copied_all);
 		v->link = link;
+		places_add_all(&v->first, &v->state.disputed);
 		v->peer_token = v->retry_ms = 0;
 		verify_rewind(v);
 	}
@@ -181,22 +182,27 @@ struct report {
 	struct verify_state state;
 };
 
-/* The backup reports when a link begins and when it wants a pass; the primary each change. */
+/* The backup reports when a link begins, when it wants a pass, and what it cannot read; the primary
+ * each change. */
 static bool is_news(const struct report *now, const struct report *sent, bool backup)
 {
 	return now->link != 0 &&
 	       (now->link != sent->link || now->token != sent->token ||
+		memcmp(&now->state.unread, &sent->state.unread, sizeof(now->state.unread)) != 0 ||
 		(!backup && memcmp(&now->state, &sent->state, sizeof(now->state)) != 0));
 }
 
-/* The backup has told its places when the link began. */
+/* The backup has told its disputed places when the link began. */
 static bool send_report(struct store *s, const struct verify_peer *peer, const struct report *r)
 {
 	uint8_t places[VERIFY_PLACES_FRAME_BYTES], state[VERIFY_STATE_FRAME_BYTES];
 
-	if (peer->places && !peer->backup &&
-	    !verify_send(s, r->link, places,
-			 verify_put_places(places, &r->state.disputed, r->state.named != 0)))
+	if (peer->backup)
+		verify_put_places(places, &r->state.unread, PLACES_UNREAD);
+	else
+		verify_put_places(places, &r->state.disputed,
+				  r->state.named != 0 ? PLACES_NAMED : PLACES_DISPUTED);
+	if (peer->places && !verify_send(s, r->link, places, sizeof(places)))
 		return false;
 	return verify_send(s, r->link, state, verify_put_state(state, &r->state, r->token));
 }
@@ -390,7 +396,7 @@ void verify_status(struct store *s, struct verify_status *out)
 {
 	struct verifier *v = s->verifier;
 	const struct verify_peer peer = verify_peer(s);
-	uint64_t now = (uint64_t)time(NULL), unrepaired;
+	uint64_t now = (uint64_t)time(NULL), unrepaired, mended_here, mended_there;
 	struct verify_state st;
 	bool named, suspect;
 
@@ -400,6 +406,8 @@ void verify_status(struct store *s, struct verify_status *out)
 	pthread_mutex_lock(&v->mutex);
 	notice_unguarded(s);
 	st = v->state;
+	mended_here = v->mended_here;
+	mended_there = v->mended_there;
 	named = peer.backup ? v->primary_is_named : st.named != 0;
 	pthread_mutex_unlock(&v->mutex);
 	suspect = s->accepting.suspect || (!named && places_count(&st.disputed) > 0);
@@ -419,6 +427,8 @@ void verify_status(struct store *s, struct verify_status *out)
 		.completed_at = st.completed_at,
 		.due_at = verify_due_at(&st, s->config.verify_every_s, now),
 		.named = named,
+		.mended_here_bytes = mended_here,
+		.mended_there_bytes = mended_there,
 		.disputed = st.disputed,
 		.unread = st.unread,
 	};
@@ -495,7 +505,7 @@ int verify_start(struct store *s)
 	return rc;
 }
 
-void verify_close(struct store *s)
+void verify_stop(struct store *s)
 {
 	struct verifier *v = s->verifier;
 
@@ -505,15 +515,23 @@ void verify_close(struct store *s)
 	v->stop = true;
 	verify_wake(v);
 	pthread_mutex_unlock(&v->mutex);
-	for (struct verify_worker *w = v->worker; w < v->worker + VERIFY_WORKERS; w++) {
+	for (struct verify_worker *w = v->worker; w < v->worker + VERIFY_WORKERS; w++)
 		if (w->started)
 			pthread_join(w->thread, NULL);
-		verify_worker_fini(w);
-	}
-	if (v->started) {
+	if (v->started)
 		pthread_join(v->thread, NULL);
+}
+
+void verify_close(struct store *s)
+{
+	struct verifier *v = s->verifier;
+
+	if (v == NULL)
+		return;
+	if (v->started)
 		(void)verify_save(s); /* logged; the next store goes by the previous state */
-	}
+	for (struct verify_worker *w = v->worker; w < v->worker + VERIFY_WORKERS; w++)
+		verify_worker_fini(w);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		verify_disk_close(&v->disk[i]);
 	disk_file_close(&v->file);

@@ -7,6 +7,8 @@
  *
  * Threads of its own do the reading, so no epoch waits for it.  A repair travels as writes of an
  * epoch to the backup alone, and counts when a new comparison has confirmed it.
+ * The primary mends its own disk from the backup.  Either happens only to a unit that its node cannot
+ * read, or that has lost its hash (hashes.h).
  * verify_batch.h compares; verify_state.h remembers, and says what may be overwritten.
  *
  * Shared disks have no verifier: every function here is allowed, and verifies nothing.
@@ -22,7 +24,9 @@
 /* The disks are open, and the process is not confined yet.  0 or -errno with a line. */
 int verify_open(struct store *s, char *err, size_t err_bytes);
 int verify_start(struct store *s);  /* the threads; 0 or -errno */
-void verify_close(struct store *s); /* no link runs; also without verify_open() */
+/* No link runs.  Both are allowed without verify_open(). */
+void verify_stop(struct store *s);
+void verify_close(struct store *s); /* after verify_stop() */
 
 /* ---- from any thread that holds none of the store's locks ---- */
 /* A pass from the start, unless a requested one is under way.  0, or -errno with a line. */
@@ -35,6 +39,9 @@ int verify_note_unguarded(struct store *s);
 int verify_note_named(struct store *s);
 /* The backup has other data than the guest has read.  Durable; 0 or -errno. */
 [[nodiscard]] int verify_note_difference(struct store *s, struct place_range r);
+/* The primary cannot read these bytes of its disk.  True: `buf` has the backup's. */
+[[nodiscard]] bool verify_read_backup(struct store *s, unsigned int disk, uint64_t offset, void *buf,
+				      size_t bytes);
 /* ---- from any thread, with any locks ---- */
 /* The two nodes differ in this range.  It is saved within a second. */
 void verify_dispute(struct store *s, struct place_range r);

@@ -71,6 +71,19 @@ static struct place_range range_of(const struct verify_batch *b, struct sectors 
 }
 
 /* ---- rounds ---- */
+enum evidence batch_weigh(uint64_t ours, uint64_t expected, uint64_t theirs)
+{
+	if (ours == VERIFY_UNREADABLE)
+		return theirs != VERIFY_UNREADABLE && (expected == ours || expected == theirs) ?
+			       EVIDENCE_SAYS_MEND :
+			       EVIDENCE_SAYS_NOTHING;
+	if (ours == expected)
+		return EVIDENCE_SAYS_NOTHING;
+	if (theirs == expected)
+		return EVIDENCE_SAYS_MEND;
+	return theirs == ours ? EVIDENCE_SAYS_BOTH_ALIKE : EVIDENCE_SAYS_NEITHER;
+}
+
 void batch_begin(struct verify_batch *b, unsigned int disk, uint64_t offset, uint64_t bytes,
 		 bool named)
 {

@@ -37,6 +37,15 @@ struct verify_batch {
 	uint64_t doubt[VERIFY_MAP_WORDS], bad[VERIFY_MAP_WORDS], written[VERIFY_MAP_WORDS];
 };
 
+enum evidence {
+	EVIDENCE_SAYS_NOTHING,
+	EVIDENCE_SAYS_MEND,	 /* the primary's unit, from the backup */
+	EVIDENCE_SAYS_NEITHER,	 /* both are damaged */
+	EVIDENCE_SAYS_BOTH_ALIKE, /* a resync has copied the damage */
+};
+/* What the primary's hash, `expected`, says of a unit's digests.  It equals `ours` if there is none. */
+[[nodiscard]] enum evidence batch_weigh(uint64_t ours, uint64_t expected, uint64_t theirs);
+
 /* Whole sectors, at most VERIFY_SPAN_MAX.  All of it is in doubt. */
 void batch_begin(struct verify_batch *b, unsigned int disk, uint64_t offset, uint64_t bytes,
 		 bool named);

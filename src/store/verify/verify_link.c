@@ -105,7 +105,7 @@ int verify_tell_places(struct link *l)
 		return 0;
 	verify_note_blank(l->store, disks_unknown(&ours) & ~ours.content);
 	pthread_mutex_lock(&v->mutex);
-	bytes = verify_put_places(frame, &v->state.disputed, false);
+	bytes = verify_put_places(frame, &v->state.disputed, PLACES_DISPUTED);
 	pthread_mutex_unlock(&v->mutex);
 	return link_put(l, frame, bytes);
 }
@@ -143,12 +143,18 @@ static int hear_state(struct link *l, struct verifier *v, const struct store_fra
 static int hear_places(struct link *l, struct verifier *v, const struct store_frame *f)
 {
 	struct verify_places places;
-	const int rc = verify_get_places(f, &places, &v->heard_named);
+	enum verify_places_kind kind;
+	const int rc = verify_get_places(f, &places, &kind);
 
 	if (rc != 0)
 		return rc;
 	if (l->takes) {
 		v->heard_places = places;
+		v->heard_named = kind == PLACES_NAMED;
+		return kind == PLACES_UNREAD ? -EBADMSG : 0;
+	}
+	if (kind == PLACES_UNREAD) {
+		places_add_all(&v->first, &places);
 		return 0;
 	}
 	/* A batch of the previous link may have compared these places before they went wrong. */

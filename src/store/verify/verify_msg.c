@@ -138,21 +138,22 @@ int verify_get_state(const struct store_frame *f, struct verify_state *out, uint
 }
 
 size_t verify_put_places(uint8_t buf[VERIFY_PLACES_FRAME_BYTES], const struct verify_places *p,
-			 bool named)
+			 enum verify_places_kind kind)
 {
 	uint8_t *at = buf + REST_AT;
 
 	for (size_t i = 0; i < PLACES_MAX; i++)
 		at = put64(put64(at, p->range[i].from), p->range[i].to);
-	return put_head(buf, at, VERIFY_MSG_PLACES, named);
+	return put_head(buf, at, VERIFY_MSG_PLACES, kind);
 }
 
-int verify_get_places(const struct store_frame *f, struct verify_places *out, bool *named)
+int verify_get_places(const struct store_frame *f, struct verify_places *out,
+		      enum verify_places_kind *kind)
 {
 	if (f->payload_bytes != HEAD_BYTES + sizeof(*out) ||
-	    get64(f->payload) != VERIFY_MSG_PLACES || verify_msg_id(f) > 1)
+	    get64(f->payload) != VERIFY_MSG_PLACES || verify_msg_id(f) > PLACES_UNREAD)
 		return -EBADMSG;
-	*named = verify_msg_id(f) == 1;
+	*kind = (enum verify_places_kind)verify_msg_id(f);
 	for (size_t i = 0; i < PLACES_MAX; i++) {
 		const uint8_t *at = f->payload + HEAD_BYTES + i * sizeof(out->range[0]);
 

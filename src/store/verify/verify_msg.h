@@ -9,6 +9,7 @@
 #ifndef REMUS_VERIFY_MSG_H
 #define REMUS_VERIFY_MSG_H
 
+#include "hashes.h"
 #include "store_frames.h"
 #include "verify_state.h"
 
@@ -24,8 +25,10 @@ enum verify_msg_type {
 #define VERIFY_UNITS_MAX 8192u
 #define VERIFY_SPAN_MAX ((uint64_t)VERIFY_UNITS_MAX << VERIFY_UNIT_LOG2)
 
-/* A digest is 0 for zeroes, so that a hole need not be read. */
-#define VERIFY_UNREADABLE UINT64_MAX
+/* A digest is hash_of(), so a hole need not be read.  The backup also says this of a unit that has
+ * lost its hash. */
+#define VERIFY_UNREADABLE HASH_UNREADABLE
+static_assert(HASH_UNIT_MAX == 1u << VERIFY_UNIT_LOG2);
 
 struct verify_ask {
 	uint64_t id;	/* not 0 */
@@ -52,11 +55,15 @@ size_t verify_put_digests(uint8_t *buf, const struct verify_digests *d, size_t u
 size_t verify_put_state(uint8_t buf[VERIFY_STATE_FRAME_BYTES], const struct verify_state *v,
 			uint64_t token);
 
-/* The disputed places, and whether the sender's disks are named. */
+enum verify_places_kind {
+	PLACES_DISPUTED = 0,
+	PLACES_NAMED = 1,  /* disputed, and the primary's disks are named as the source */
+	PLACES_UNREAD = 2, /* the backup cannot read them */
+};
 constexpr size_t VERIFY_PLACES_FRAME_BYTES =
 	STORE_FRAME_HEADER_BYTES + 16 + sizeof(struct verify_places);
 size_t verify_put_places(uint8_t buf[VERIFY_PLACES_FRAME_BYTES], const struct verify_places *p,
-			 bool named);
+			 enum verify_places_kind kind);
 
 /* The id of an ASK or of DIGESTS; 0: the frame is too short. */
 uint64_t verify_msg_id(const struct store_frame *f);
@@ -65,6 +72,6 @@ int verify_get_ask(const struct store_frame *f, struct verify_ask *out);
 int verify_get_digests(const struct store_frame *f, struct verify_digests *out);
 int verify_get_state(const struct store_frame *f, struct verify_state *out, uint64_t *token);
 [[nodiscard]] int verify_get_places(const struct store_frame *f, struct verify_places *out,
-				    bool *named);
+				    enum verify_places_kind *kind);
 
 #endif

@@ -5,6 +5,7 @@
  *	verify.c		its life; the thread that schedules, saves and reports
  *	verify_link.c		the link: what arrives, what is sent, the epochs that pass by
  *	verify_worker.c		the threads that read: a batch each, on either node
+ *	verify_mend.c		the primary takes a unit from the backup
  *	verify_unread.c		what this node has failed to read
  *
  * `mutex` is taken last, and nothing blocks under it.  `saving` and `claiming` come before it.
@@ -37,8 +38,10 @@ struct verify_worker {
 	uint64_t link;	     /* the number of the link that it works for */
 	uint64_t generation; /* the primary's, when the batch was claimed; 0: backup */
 	uint64_t asks;
+	uint64_t mended; /* bytes of the batch, on this node */
 	struct verify_ask ask;
 	struct verify_digests ours;
+	uint64_t expected[VERIFY_UNITS_MAX]; /* of `ours`, by this node's hashes */
 
 	/* Under `mutex`: */
 	bool watching; /* batch.written follows the epochs */
@@ -101,6 +104,8 @@ struct verifier {
 	uint64_t next;	     /* the position of the next batch */
 	uint64_t open;	     /* bytes that they have found to differ */
 	uint64_t sending_link, sending_epoch;
+	struct verify_places first; /* known to be bad: compared before the next batch */
+	uint64_t mended_here, mended_there; /* bytes, by evidence, since the store started */
 	bool copied_all;
 	bool resized; /* while a pass ran */
 	_Atomic unsigned int watchers;
@@ -123,6 +128,12 @@ struct verify_peer verify_peer(struct store *s);
 /* Both wait, and return false if that link has ended. */
 bool verify_send(struct store *s, uint64_t link, const uint8_t *frame, size_t bytes);
 bool verify_await_settled(struct store *s, uint64_t link, uint64_t epoch);
+
+/* ---- verify_mend.c: no lock is held ---- */
+/* The unit at this offset is damaged here, or not readable.  True: it has been rewritten, and has
+ * *hash now. */
+[[nodiscard]] bool verify_mend(const struct verify_worker *w, unsigned int disk, uint64_t offset,
+			       bool is_readable, uint64_t *hash);
 
 /* ---- verify_unread.c: `mutex` is held ---- */
 void verify_add_unread(struct verifier *v, struct place_range r);

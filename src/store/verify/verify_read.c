@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include <xxhash.h>
 
 #include "disk_wait.h"
 #include "util.h"
@@ -66,19 +65,11 @@ int verify_read(const struct verify_reader *r, const struct verify_disk *d, uint
 	size_t skip = at % VERIFY_ALIGN;
 	int rc;
 
-	if (!r->may_read(r->ctx, bytes))
+	if (r->may_read != NULL && !r->may_read(r->ctx, bytes))
 		return -ECANCELED;
 	*data = r->buffer + skip;
 	rc = d->direct < 0 ? -EINVAL : read_direct(d->direct, r->buffer, at - skip, skip + bytes);
 	return rc == -EINVAL ? read_cached(d->file, r->buffer, at - skip, skip + bytes) : rc;
-}
-
-/* Never 0 or VERIFY_UNREADABLE but for their meanings. */
-static uint64_t digest_of(const uint8_t *p, size_t bytes)
-{
-	if (is_all_zero(p, bytes))
-		return 0;
-	return (XXH3_64bits(p, bytes) & ~UINT64_C(2)) | 1;
 }
 
 static int digest_piece(const struct verify_reader *r, const struct verify_disk *d, uint64_t at,
@@ -94,7 +85,7 @@ static int digest_piece(const struct verify_reader *r, const struct verify_disk 
 		if (one_by_one)
 			rc = verify_read(r, d, at + i, n, &data);
 		*digest++ = rc != 0 ? VERIFY_UNREADABLE :
-				      digest_of(one_by_one ? data : data + i, n);
+				      hash_of(one_by_one ? data : data + i, n);
 	}
 	return rc == -ECANCELED ? rc : 0;
 }

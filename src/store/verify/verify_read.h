@@ -29,7 +29,7 @@ void verify_disk_close(struct verify_disk *d);
 struct verify_reader {
 	uint8_t *buffer;    /* VERIFY_BUFFER_BYTES, aligned to VERIFY_ALIGN */
 	size_t piece_bytes; /* of one read: a multiple of 64 KiB, up to VERIFY_PIECE_MAX */
-	/* Before each read; it may sleep.  False: give up. */
+	/* Before each read; it may sleep.  False: give up.  NULL: always. */
 	bool (*may_read)(void *ctx, size_t bytes);
 	void *ctx;
 };

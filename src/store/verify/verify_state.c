@@ -222,6 +222,20 @@ void verify_retire(struct verify_state *v, uint64_t end, const struct verify_res
 		v->named = 0;
 }
 
+void verify_retire_early(struct verify_state *v, const struct verify_result *r)
+{
+	const uint64_t before = places_bytes(&v->disputed);
+	uint64_t resolved;
+
+	places_remove(&v->disputed, r->range);
+	places_add_all(&v->disputed, &r->disputed);
+	/* A pass has counted them, and would have to come by again to take them off. */
+	resolved = before - min_u64(before, places_bytes(&v->disputed));
+	v->left -= min_u64(v->left, resolved - min_u64(resolved, v->pending));
+	v->pending -= min_u64(v->pending, resolved);
+	v->repaired += r->found - r->left;
+}
+
 /* ---- two nodes ---- */
 /* The backup took no part in our pass: nothing that it has compared is known of these disks. */
 static void meet_stranger(struct verify_state *v, const struct verify_state *backup)

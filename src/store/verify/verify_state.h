@@ -10,8 +10,8 @@
  *
  * A difference does not tell which disks are wrong, so both are in doubt there: the place is
  * `disputed`, and neither a repair nor a resync overwrites it.  It stays so until a pass finds it
- * equal.  Only an administrator's order lets one pass repair it.  What the backup cannot read is
- * not disputed, and needs no order.
+ * equal.  Only an administrator's order lets one pass repair it.  What a node cannot read, or knows
+ * to be damaged by its hash, is not disputed, and needs no order.
  *
  * The file has two slots, written by turns, each in a block of its own, little-endian:
  *	magic 8 | count 8 | struct verify_state before `named`, 8 each | XXH3-64 of all before 8
@@ -99,6 +99,9 @@ struct verify_result {
 /* The batch at the cursor is done, and ends at `end`. */
 void verify_retire(struct verify_state *v, uint64_t end, const struct verify_result *r,
 		   uint64_t now);
+
+/* A batch outside of a pass is done. */
+void verify_retire_early(struct verify_state *v, const struct verify_result *r);
 
 /* The primary, once for each link.  `copied_all`: the link has copied the whole disks. */
 void verify_meet(struct verify_state *v, const struct verify_state *backup, bool copied_all);

@@ -82,6 +82,8 @@ void verify_status_put(char text[VERIFY_STATUS_TEXT_MAX], const struct verify_st
 				    s->unrepaired_bytes, s->repaired_bytes, s->completed_at,
 				    s->due_at, s->named ? "yes" : "no");
 
+	n += (size_t)snprintf(text + n, VERIFY_STATUS_TEXT_MAX - n, " mended=%" PRIu64 ",%" PRIu64,
+			      s->mended_here_bytes, s->mended_there_bytes);
 	n = put_places(text, n, " disputed=", &s->disputed);
 	put_places(text, n, " unread=", &s->unread);
 }
@@ -129,5 +131,10 @@ void verify_status_get(const char *line, struct verify_status *out)
 	s.named = strstr(at, " named=yes") != nullptr;
 	get_places(at, " disputed=", &s.disputed);
 	get_places(at, " unread=", &s.unread);
+	at = strstr(at, " mended=");
+	if (at != NULL) {
+		s.mended_here_bytes = strtoull(at + strlen(" mended="), &end, 10);
+		s.mended_there_bytes = strtoull(end + (*end == ','), NULL, 10);
+	}
 	*out = s;
 }

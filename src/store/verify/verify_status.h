@@ -31,6 +31,7 @@ struct verify_status {
 	uint64_t unrepaired_bytes;
 	uint64_t repaired_bytes;       /* by all passes */
 	uint64_t completed_at, due_at; /* seconds since 1970; 0: never */
+	uint64_t mended_here_bytes, mended_there_bytes; /* without an order, by this store */
 	bool named; /* the primary's disks, as the source: a pass will repair what is disputed */
 	struct verify_places disputed, unread; /* verify_state.h */
 };
@@ -47,9 +48,9 @@ const char *verify_obstacle_to_text(enum verify_obstacle o);
 /* Of the last pass: "none", "equal", "repaired", "differs" or "unreadable". */
 const char *verify_result_to_str(const struct verify_status *s);
 
-/* "verify=PHASE,OBSTACLE,NUMBER,... named=yes disputed=FROM-TO,... unread=FROM-TO,..."; the
- * places are hexadecimal. */
-#define VERIFY_STATUS_TEXT_MAX 720
+/* "verify=PHASE,OBSTACLE,NUMBER,... named=yes mended=HERE,THERE disputed=FROM-TO,...
+ * unread=FROM-TO,..."; the places are hexadecimal. */
+#define VERIFY_STATUS_TEXT_MAX 780
 void verify_status_put(char text[VERIFY_STATUS_TEXT_MAX], const struct verify_status *s);
 /* Finds these words in a line.  Without a valid first one *out is all zeroes. */
 void verify_status_get(const char *line, struct verify_status *out);

@@ -33,17 +33,12 @@ void verify_note_unread(struct store *s, struct place_range r)
 	pthread_mutex_unlock(&v->mutex);
 }
 
-static bool always([[maybe_unused]] void *ctx, [[maybe_unused]] size_t bytes)
-{
-	return true;
-}
-
 /* Reads the beginning of *r, and shortens *r to that.  A place beyond its disk needs no read. */
 static int read_first_piece(const struct verify_worker *w, struct place_range *r)
 {
 	const unsigned int disk = block_place_disk(r->from);
 	const uint64_t at = block_place_offset(r->from), size = w->store->disk[disk].bytes;
-	const struct verify_reader reader = { .buffer = w->reader.buffer, .may_read = always };
+	const struct verify_reader reader = { .buffer = w->reader.buffer };
 	const uint8_t *data;
 
 	if (at >= size) {
@@ -52,6 +47,20 @@ static int read_first_piece(const struct verify_worker *w, struct place_range *r
 	}
 	r->to = min_u64(r->to, r->from + min_u64(w->reader.piece_bytes, size - at));
 	return verify_read(&reader, &w->store->verifier->disk[disk], at, r->to - r->from, &data);
+}
+
+/* The first unit of *r, which is shortened to that, is read or else taken from the backup. */
+static int mend_first_unit(const struct verify_worker *w, struct place_range *r)
+{
+	uint64_t unused;
+	int rc;
+
+	r->to = min_u64(r->to, (r->from / HASH_UNIT_MAX + 1) * HASH_UNIT_MAX);
+	rc = read_first_piece(w, r);
+	if (rc != 0 && verify_mend(w, block_place_disk(r->from), block_place_offset(r->from), false,
+				   &unused))
+		return 0;
+	return rc;
 }
 
 void verify_reread(struct verify_worker *w)
@@ -64,6 +73,8 @@ void verify_reread(struct verify_worker *w)
 
 	pthread_mutex_unlock(&v->mutex);
 	rc = read_first_piece(w, &r);
+	if (rc != 0)
+		rc = mend_first_unit(w, &r);
 	pthread_mutex_lock(&v->mutex);
 	now = now_mono_ns();
 	if (rc != 0) {
@@ -74,5 +85,5 @@ void verify_reread(struct verify_worker *w)
 	places_remove(&v->state.unread, r);
 	v->reread_ns = now;
 	if (rate != 0)
-		v->reread_ns += w->reader.piece_bytes * 1000 * NS_PER_MS / rate;
+		v->reread_ns += min_u64(r.to - r.from, w->reader.piece_bytes) * 1000 * NS_PER_MS / rate;
 }

@@ -54,22 +54,55 @@ static bool may_read(void *ctx, size_t bytes)
 	return wanted && verify_peer(w->store).link == w->link;
 }
 
+static uint64_t unit_offset(const struct verify_ask *a, size_t n)
+{
+	return a->offset + ((uint64_t)a->unit[n] << a->unit_log2);
+}
+
+/* Smaller units are asked for only where the guest has just written. */
+static void check_hashes(struct verify_worker *w, const struct hash_watch *watch)
+{
+	const struct verify_ask *a = &w->ask;
+
+	memcpy(w->expected, w->ours.digest, a->units * sizeof(w->expected[0]));
+	for (size_t i = 0, n; a->unit_log2 == VERIFY_UNIT_LOG2 && i < a->units; i += n) {
+		struct hash_row row = { watch, a->disk, unit_offset(a, i), 0 };
+
+		for (n = 1; i + n < a->units && a->unit[i + n] == a->unit[i] + n;)
+			n++;
+		row.bytes = min_u64(n * UNIT, a->offset + a->bytes - row.offset);
+		hashes_check(store_hashes(w->store), &row, w->ours.digest + i, w->expected + i);
+	}
+}
+
 static bool digest(struct verify_worker *w)
 {
 	struct store *s = w->store;
+	const struct verify_ask *a = &w->ask;
+	struct hash_watch watch;
+	bool is_read;
 
-	w->ours.id = w->ask.id;
-	return verify_await_settled(s, w->link, w->ask.epoch) &&
-	       verify_digest(&w->reader, &s->verifier->disk[w->ask.disk], &w->ask,
-			     w->ours.digest) == 0;
+	w->ours.id = a->id;
+	if (!verify_await_settled(s, w->link, a->epoch))
+		return false;
+	hashes_watch(store_hashes(s), &watch, a->disk, a->offset, a->bytes);
+	is_read = verify_digest(&w->reader, &s->verifier->disk[a->disk], a, w->ours.digest) == 0;
+	if (is_read)
+		check_hashes(w, &watch);
+	hashes_unwatch(store_hashes(s), &watch);
+	return is_read;
 }
 
 /* ---- the backup ---- */
 static void answer(struct verify_worker *w)
 {
-	if (digest(w) && store_has_disk(w->store, w->ask.disk))
-		verify_send(w->store, w->link, w->frame,
-			    verify_put_digests(w->frame, &w->ours, w->ask.units));
+	if (!digest(w) || !store_has_disk(w->store, w->ask.disk))
+		return;
+	for (size_t n = 0; n < w->ask.units; n++)
+		if (w->ours.digest[n] != w->expected[n])
+			w->ours.digest[n] = VERIFY_UNREADABLE;
+	verify_send(w->store, w->link, w->frame,
+		    verify_put_digests(w->frame, &w->ours, w->ask.units));
 }
 
 /* ---- the primary; false: the batch is void ---- */
@@ -88,9 +121,49 @@ static bool begin_round(struct verify_worker *w)
 	return more;
 }
 
+/* False: the disk here refuses a repair, or the backup does. */
+static bool weigh_unit(struct verify_worker *w, size_t n, uint64_t *theirs, bool may_mend)
+{
+	struct store *s = w->store;
+	const struct verify_ask *a = &w->ask;
+	const uint64_t at = unit_offset(a, n), bytes = min_u64(UNIT, a->offset + a->bytes - at);
+	uint64_t *ours = &w->ours.digest[n];
+
+	switch (batch_weigh(*ours, w->expected[n], *theirs)) {
+	case EVIDENCE_SAYS_NOTHING:
+		return true;
+	case EVIDENCE_SAYS_MEND:
+		if (!may_mend || !verify_mend(w, a->disk, at, *ours != VERIFY_UNREADABLE, ours))
+			return false;
+		w->mended += bytes;
+		return true;
+	case EVIDENCE_SAYS_NEITHER:
+		*theirs = w->expected[n]; /* differs, and is no call for a repair */
+		return true;
+	case EVIDENCE_SAYS_BOTH_ALIKE:
+		verify_say(s,
+			   "disk %s is damaged at byte %" PRIu64 " on both nodes alike: check the "
+			   "guest's data",
+			   s->config.disk[a->disk].name, at);
+		hashes_mark(store_hashes(s), a->disk, at, bytes);
+		return true;
+	}
+	return true;
+}
+
+/* Before the comparison, this node's own damage is mended. */
+static void weigh(struct verify_worker *w, uint64_t *theirs)
+{
+	bool may_mend = true;
+
+	for (size_t n = 0; w->ask.unit_log2 == VERIFY_UNIT_LOG2 && n < w->ask.units; n++)
+		may_mend &= weigh_unit(w, n, &theirs[n], may_mend);
+}
+
 static bool end_round(struct verify_worker *w)
 {
 	struct verifier *v = w->store->verifier;
+	uint64_t theirs[VERIFY_UNITS_MAX];
 	bool wanted;
 
 	/* Once the link has ended, the disks get writes that no epoch has shown. */
@@ -99,10 +172,15 @@ static bool end_round(struct verify_worker *w)
 	pthread_mutex_lock(&v->mutex);
 	while ((wanted = is_wanted(w)) && w->theirs.id != w->ask.id)
 		pthread_cond_wait(&v->changed, &v->mutex);
-	if (wanted)
-		batch_judge(&w->batch, &w->ask, w->ours.digest, w->theirs.digest);
+	memcpy(theirs, w->theirs.digest, sizeof(theirs));
 	pthread_mutex_unlock(&v->mutex);
-	return wanted;
+	if (!wanted)
+		return false;
+	weigh(w, theirs);
+	pthread_mutex_lock(&v->mutex);
+	batch_judge(&w->batch, &w->ask, w->ours.digest, theirs);
+	pthread_mutex_unlock(&v->mutex);
+	return true;
 }
 
 static bool compare(struct verify_worker *w)
@@ -222,6 +300,7 @@ static void retire(struct verify_worker *w, uint64_t end, const struct verify_re
 		pthread_cond_wait(&v->changed, &v->mutex);
 	if (is_wanted(w)) {
 		v->open -= r->found;
+		v->state.differed += w->mended;
 		verify_retire(&v->state, end, r, (uint64_t)time(NULL));
 		for (size_t i = 0; i < places_count(&w->batch.unread); i++)
 			verify_add_unread(v, w->batch.unread.range[i]);
@@ -252,23 +331,35 @@ static struct place_range range_of_batch(const struct verify_worker *w, uint64_t
 	return r;
 }
 
+/* r->found bytes are bad. */
+static bool repair_backup(struct verify_worker *w, struct verify_result *r)
+{
+	struct verifier *v = w->store->verifier;
+
+	for (unsigned int i = 0; has_repairs(w) && i < REPAIRS_MAX; i++) {
+		if (!repair(w))
+			return false;
+		r->left = min_u64(r->found, batch_bad_bytes(&w->batch));
+	}
+	pthread_mutex_lock(&v->mutex);
+	v->mended_there += w->batch.named ? 0 : r->found - r->left;
+	pthread_mutex_unlock(&v->mutex);
+	return true;
+}
+
 static void run_batch(struct verify_worker *w, uint64_t end)
 {
 	struct store *s = w->store;
 	const char *disk = s->config.disk[w->batch.disk].name;
 	struct verify_result r = { 0 };
 
+	w->mended = 0;
 	if (!compare(w))
 		return;
 	r.found = r.left = batch_bad_bytes(&w->batch);
 	r.unreadable = w->batch.unreadable;
-	if (r.found > 0 && !note_found(w, end, r.found))
+	if ((r.found > 0 && !note_found(w, end, r.found)) || !repair_backup(w, &r))
 		return;
-	for (unsigned int i = 0; has_repairs(w) && i < REPAIRS_MAX; i++) {
-		if (!repair(w))
-			return;
-		r.left = min_u64(r.found, batch_bad_bytes(&w->batch));
-	}
 	r.range = range_of_batch(w, end);
 	r.disputed = w->batch.disputed;
 	if (!w->batch.named && places_count(&r.disputed) > 0)
@@ -290,7 +381,8 @@ static void run_batch(struct verify_worker *w, uint64_t end)
 /* `mutex` is held. */
 static bool has_batches(const struct verifier *v)
 {
-	return v->link != 0 && (v->state.flags & VERIFY_RUNNING) != 0 && v->next < v->total;
+	return v->link != 0 && (v->state.flags & VERIFY_RUNNING) != 0 && v->next < v->total &&
+	       places_count(&v->first) == 0;
 }
 
 /* Returns the position of the batch's end; 0: there is none. */
@@ -325,6 +417,66 @@ static uint64_t claim(struct verify_worker *w)
 	return end;
 }
 
+/* ---- known bad places come first ---- */
+
+/* `mutex` is held.  False: it is no longer on a disk, or so large that a pass does as well. */
+static bool begin_early_batch(struct verify_worker *w, struct place_range r)
+{
+	const struct verifier *v = w->store->verifier;
+	const unsigned int disk = block_place_disk(r.from);
+	const uint64_t at = block_place_offset(r.from) / UNIT * UNIT;
+	const uint64_t end = (block_place_offset(r.from) + (r.to - r.from) + UNIT - 1) / UNIT * UNIT;
+
+	if (at >= w->store->disk[disk].bytes || end - at > BATCH_BYTES_MAX)
+		return false;
+	w->generation = v->generation;
+	w->link = v->link;
+	batch_begin(&w->batch, disk, at, min_u64(end, w->store->disk[disk].bytes) - at,
+		    v->state.named != 0);
+	return true;
+}
+
+/* `mutex` is held, and released meanwhile.  A void batch is tried again. */
+static void run_early_batch(struct verify_worker *w)
+{
+	struct verifier *v = w->store->verifier;
+	const struct place_range place = v->first.range[0];
+	struct verify_result r = { 0 };
+	bool is_done;
+
+	if (!begin_early_batch(w, place)) {
+		places_remove(&v->first, place);
+		return;
+	}
+	pthread_mutex_unlock(&v->mutex);
+	is_done = compare(w);
+	r.found = r.left = batch_bad_bytes(&w->batch);
+	is_done = is_done && repair_backup(w, &r);
+	pthread_mutex_lock(&v->mutex);
+	v->watchers -= w->watching;
+	w->watching = false;
+	if (is_done && is_wanted(w)) {
+		r.range = place_range(w->batch.disk, w->batch.offset, w->batch.bytes);
+		r.disputed = w->batch.disputed;
+		/* What could not be compared stays as it was. */
+		if (w->batch.unreadable == 0 && r.left == places_bytes(&r.disputed))
+			verify_retire_early(&v->state, &r);
+		places_remove(&v->first, place);
+	} else if (is_wanted(w)) {
+		v->link = 0; /* it has ended */
+		verify_rewind(v);
+	}
+	verify_wake(v);
+}
+
+/* `mutex` is held. */
+static bool has_early_batch(const struct verify_worker *w)
+{
+	const struct verifier *v = w->store->verifier;
+
+	return w->number == 1 && v->link != 0 && places_count(&v->first) > 0;
+}
+
 /* `mutex` is held. */
 static bool rereads(const struct verify_worker *w)
 {
@@ -350,6 +502,8 @@ void *verify_worker_run(void *worker)
 			pthread_mutex_lock(&v->mutex);
 		} else if (rereads(w) && now_mono_ns() >= v->reread_ns) {
 			verify_reread(w);
+		} else if (has_early_batch(w)) {
+			run_early_batch(w);
 		} else if (has_batches(v)) {
 			pthread_mutex_unlock(&v->mutex);
 			if ((end = claim(w)) != 0)

@@ -4,7 +4,7 @@
  * DISK_STATE, little-endian.
  *
  *	request	27 1 | disk 1 | op 1 | 0 5 | id 8 | at 8 | number 8 | data
- *	reply	28 1 | 0 1 | failed 1 | 0 5 | id 8 | 0 8 | 0 8 | text
+ *	reply	28 1 | 0 1 | failed 1 | 0 5 | id 8 | 0 8 | 0 8 | text or data
  *
  * Pure; peer_msg_get() takes any bytes (S8).
  */
@@ -26,6 +26,7 @@ enum peer_op {
 	PEER_NEW_ZEROES, /* `number` of them */
 	PEER_NEW_END,	 /* the first `number` bytes have the digest `at` */
 	PEER_NEW_PROBE,	 /* the sector at this offset has the digest `number` */
+	PEER_READ, /* with STORE_PEER_PLACES: the reply has `number` bytes from this offset */
 	PEER_OPS,
 };
 

@@ -8,6 +8,7 @@
 #include "env_calls.h"
 #include "util.h"
 #include "vm_internal.h"
+#include "vm_watch.h"
 
 #define AGAIN_NS UINT64_C(1000000000)
 
@@ -107,7 +108,9 @@ static void on_gone(void *ctx, bool lost, const char *why)
 
 static void on_looked(void *ctx)
 {
-	vm_check_verify(ctx);
+	const struct verify_status verified = vm_check_verify(ctx);
+
+	vm_watch_repairs(ctx, &verified);
 	vm_source_looked(ctx);
 }
 

@@ -56,7 +56,7 @@ static enum unfit_kind verdict(const struct vm *vm, const struct verify_status *
 			   c->name);
 	if (is_unread && vm_is_primary(vm))
 		return SAY(UNFIT_FOR_FAILOVER,
-			   "cannot read at %s: move the VM to its backup, which repairs that, and "
+			   "cannot read at %s: if that lasts, move the VM to its backup, and "
 			   "check this drive",
 			   where(c, &v->unread, at));
 	if (is_unread)

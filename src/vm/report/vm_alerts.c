@@ -151,6 +151,9 @@ static void word(const struct vm_alerts *a, enum alert what, const char *why, ch
 	case ALERT_WATCHDOG:
 		SAY("%s on %s: the guest's watchdog has fired", a->name, self);
 		break;
+	case ALERT_REPAIRED:
+		SAY("%s: damage on a disk was repaired from the other node", a->name);
+		break;
 	default:
 		SAY("%s has failed on %s", a->name, self);
 	}

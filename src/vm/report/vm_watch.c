@@ -41,6 +41,7 @@ struct vm_watch {
 	int file_rc;		   /* as last logged */
 	uint64_t looked_ms;
 	unsigned int looks;
+	uint64_t mended_here, mended_there; /* as the store has last counted */
 };
 
 static int64_t now_s(void)
@@ -217,6 +218,30 @@ void vm_watch_incident(void *ctx, enum guest_incident what)
 	    vm_alerts_tell(vm->watch->alerts, is_panic ? ALERT_PANIC : ALERT_WATCHDOG, ""))
 		history_incident(vm->watch->history, now_s(),
 				 is_panic ? HISTORY_PANIC : HISTORY_WATCHDOG);
+}
+
+static void tell_repair(struct vm *vm, const char *node, enum history_what what)
+{
+	char why[VM_NAME_MAX + 40];
+
+	snprintf(why, sizeof(why), "check the drives of %s", node);
+	qb_log(LOG_WARNING, "%s: damage on a disk was repaired: %s", vm->env.cfg->name, why);
+	if (vm_alerts_tell(vm->watch->alerts, ALERT_REPAIRED, why))
+		history_incident(vm->watch->history, now_s(), what);
+}
+
+void vm_watch_repairs(struct vm *vm, const struct verify_status *v)
+{
+	struct vm_watch *w = vm->watch;
+
+	if (w == NULL)
+		return;
+	if (v->mended_here_bytes > w->mended_here)
+		tell_repair(vm, env_self(&vm->env)->name, HISTORY_REPAIRED);
+	if (v->mended_there_bytes > w->mended_there)
+		tell_repair(vm, env_peer(&vm->env)->name, HISTORY_PEER_REPAIRED);
+	w->mended_here = v->mended_here_bytes;
+	w->mended_there = v->mended_there_bytes;
 }
 
 void vm_watch_shut_down(struct vm *vm)

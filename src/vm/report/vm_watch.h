@@ -25,6 +25,7 @@ void vm_watch_shut_down(struct vm *vm);
 void vm_watch_peer_left(struct vm *vm);
 void vm_watch_failed(struct vm *vm, const char *why); /* the guest has ended against its will */
 void vm_watch_incident(void *vm, enum guest_incident what); /* driver_events.incident */
+void vm_watch_repairs(struct vm *vm, const struct verify_status *v); /* the store has reported */
 
 /* Answers `history`: { "what": "minutes" or "events", "after": N }; see history_json(). */
 void vm_history_reply(struct vm *vm, struct ipc_request *req, const json_t *args);

@@ -87,7 +87,7 @@ static int teardown(void **state)
 	static const char *const names[] = { "state/journal", "state/vda.map",
 					     "state/vdb.map", "state/pair", "state/spill",
 					     "state/guard", "state/stamps", "state/rest",
-					     "state/verify",
+					     "state/verify", "state/undo", "state/hashes",
 					     "state", "disk", "socket", "other", "vm.vda",
 					     "vm.vdb" };
 	char path[100];

@@ -35,7 +35,8 @@ int __wrap_fdatasync(int fd);
 
 int __wrap_fallocate64(int fd, int mode, off64_t at, off64_t bytes)
 {
-	meanwhile(calls++);
+	if (meanwhile != NULL)
+		meanwhile(calls++);
 	return __real_fallocate64(fd, mode, at, bytes);
 }
 
@@ -79,6 +80,7 @@ static int setup(void **state)
 	char err[300];
 
 	(void)state;
+	meanwhile = NULL;
 	strcpy(dir, "/tmp/test_store_trim.XXXXXX");
 	assert_non_null(mkdtemp(dir));
 	snprintf(path, sizeof(path), "%s/disk", dir);

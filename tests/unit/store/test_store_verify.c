@@ -26,7 +26,8 @@
 #define BAD_SECTOR "a sector that cannot be read"
 
 constexpr uint64_t PLACE = 25 * UNIT; /* a unit with data, between the samples */
-constexpr uint64_t CURRENT = STORE_PEER_CHECKS | STORE_PEER_STREAMS | STORE_PEER_PLACES;
+constexpr uint64_t CURRENT =
+	STORE_PEER_CHECKS | STORE_PEER_CHANGES | STORE_PEER_STREAMS | STORE_PEER_PLACES;
 constexpr uint64_t WITHOUT_PLACES = CURRENT & ~STORE_PEER_PLACES; /* version 0.5.0 */
 
 static const uint64_t disk_bytes[DISKS] = { 1200 * MB, DATA_BYTES + 1536 };
@@ -71,7 +72,16 @@ ssize_t __wrap_pread64(int fd, void *buf, size_t bytes, off_t at)
 	return __wrap_pread(fd, buf, bytes, at);
 }
 
-/* As a write of the store's own that marks nothing: only verification can find it. */
+/* The drive changes bytes, and the unit's hash stays valid. */
+static void rot(const struct node *n, uint64_t at, const char *with)
+{
+	const struct store_file f = guard_file(n->store->guard, 0);
+
+	assert_int_equal(store_file_write(&f, at, with, strlen(with) + 1), 0);
+	assert_int_equal(store_file_sync(&f), 0);
+}
+
+/* The same in a unit that has no hash: nothing tells which node is wrong. */
 static void damage(const struct node *n, unsigned int disk, uint64_t at, const char *with)
 {
 	const struct iovec iov = { (void *)(uintptr_t)with, strlen(with) + 1 };
@@ -85,6 +95,7 @@ static void damage(const struct node *n, unsigned int disk, uint64_t at, const c
 	pthread_mutex_lock(&n->store->disks.lock);
 	assert_int_equal(backing_through_write(n->store->disks.backing, &r), 0);
 	assert_int_equal(backing_flush(n->store->disks.backing), 0);
+	assert_int_equal(hashes_store(store_hashes(n->store)), 0);
 	pthread_mutex_unlock(&n->store->disks.lock);
 }
 
@@ -469,7 +480,19 @@ static void unreadable_sectors(void **state)
 	dead_fd = -1;
 	assert_int_equal(verify().unrepaired_bytes, 0);
 
-	/* The backup's are the only good ones now. */
+	damage(primary, 0, 3 * UNIT, BAD_SECTOR);
+	s = verify();
+	assert_string_equal(verify_result_to_str(&s), "repaired");
+	assert_int_equal(s.mended_here_bytes, UNIT);
+	assert_true(disks_are_equal());
+}
+
+static void a_backup_of_the_last_release_repairs_after_a_switchover(void **)
+{
+	struct verify_status s;
+
+	cut();
+	connect_with(WITHOUT_PLACES);
 	damage(primary, 0, 3 * UNIT, BAD_SECTOR);
 	s = verify();
 	assert_int_equal(s.unreadable_bytes, UNIT);
@@ -477,10 +500,9 @@ static void unreadable_sectors(void **state)
 	assert_string_equal(verify_result_to_str(&s), "unreadable");
 	assert_int_equal(status(primary).unread.range[0].from, 3 * UNIT);
 
-	/* After a switchover they repair it, unasked. */
 	await_clean_maps();
 	swap_roles();
-	connect_with(CURRENT);
+	connect_with(WITHOUT_PLACES);
 	UNTIL(status(backup).unread.range[0].to == 0, checkpoint());
 	s = finish();
 	assert_string_equal(verify_result_to_str(&s), "repaired");
@@ -706,6 +728,169 @@ static void a_peer_without_places_verifies_a_bad_block(void **)
 	assert_int_equal(status(backup).disputed.range[0].to, PLACES_END);
 }
 
+/* ---- hashes ---- */
+static void assert_is_mended(const struct node *n)
+{
+	const struct verify_status s = status(primary);
+
+	assert_int_equal(s.unrepaired_bytes, 0);
+	assert_int_equal(s.mended_here_bytes, n == primary ? UNIT : 0);
+	assert_int_equal(s.mended_there_bytes, n == backup ? UNIT : 0);
+	assert_false(has(n, PLACE + 5000, "rot"));
+	assert_true(disks_are_equal());
+}
+
+static void write_unit(const char *text)
+{
+	assert_int_equal(store_write(primary->store, 0, PLACE, text, strlen(text)), 0);
+	await_clean_maps();
+	UNTIL(has(backup, PLACE, text) && !held_any(primary->store->epochs.held, 0) &&
+		      !held_any(backup->store->epochs.held, 0),
+	      checkpoint());
+}
+
+static void the_first_sync_s_hash_mends_the_primary(void **)
+{
+	rot(primary, PLACE + 5000, "rot");
+	assert_int_equal(verify().differed_bytes, UNIT);
+	assert_is_mended(primary);
+}
+
+static void the_first_sync_s_hash_mends_the_backup(void **)
+{
+	rot(backup, PLACE + 5000, "rot");
+	assert_int_equal(verify().repaired_bytes, UNIT);
+	assert_is_mended(backup);
+}
+
+static void a_verification_s_hash_outlasts_restarts_and_roles(void **)
+{
+	write_unit("the guest's");
+	verify();
+	await_clean_maps();
+	for (struct node *n = nodes; n < nodes + 2; n++)
+		assert_int_equal(store_rest(n->store), 0);
+	swap_roles();
+	restart(backup);
+	connect_with(CURRENT);
+	finish();
+	rot(backup, PLACE + 5000, "rot");
+	verify();
+	assert_is_mended(backup);
+	assert_true(has(backup, PLACE, "the guest's"));
+}
+
+/* The stale hash is that of the backup's data. */
+static void a_write_that_the_backup_has_lost_is_not_taken_back(void **)
+{
+	static uint8_t before[UNIT];
+	const struct store_file f = guard_file(backup->store->guard, 0);
+
+	assert_int_equal(store_read(backup->store, 0, PLACE, before, UNIT), 0);
+	write_unit("the guest's");
+	await_clean_maps();
+	assert_int_equal(store_file_write(&f, PLACE, before, UNIT), 0);
+	restart(primary);
+	connect_with(CURRENT);
+	verify();
+	assert_disputed(PLACE, UNIT);
+	assert_true(has(primary, PLACE, "the guest's"));
+}
+
+static void rot_on_both_nodes_overwrites_neither(void **)
+{
+	rot(primary, PLACE + 5000, "rot");
+	rot(backup, PLACE + 9000, "other rot");
+	verify();
+	assert_disputed(PLACE, UNIT);
+	assert_false(has(backup, PLACE + 5000, "rot"));
+	assert_false(has(primary, PLACE + 9000, "other rot"));
+}
+
+static void an_order_goes_before_the_hash(void **)
+{
+	rot(primary, PLACE + 5000, "fsck's");
+	name_primary();
+	assert_true(has(backup, PLACE + 5000, "fsck's"));
+}
+
+static void what_the_guest_has_booted_from_is_not_taken_back(void **)
+{
+	cut();
+	rot(primary, PLACE + 5000, "unseen");
+	primary->store->unguarded++;
+	assert_int_equal(store_accept(primary->store, 0), 0);
+	connect_with(CURRENT);
+	finish();
+	assert_disputed(PLACE, UNIT);
+	assert_true(has(primary, PLACE + 5000, "unseen"));
+}
+
+static void a_full_resync_spreads_no_rot(void **)
+{
+	cut();
+	rot(primary, PLACE + 5000, "rot");
+	pthread_mutex_lock(&backup->store->disks.lock);
+	assert_int_equal(store_forget_pairs(backup->store), 0);
+	pthread_mutex_unlock(&backup->store->disks.lock);
+	connect_with(CURRENT);
+	assert_false(has(backup, PLACE + 5000, "rot"));
+	UNTIL(status(primary).mended_here_bytes > 0 && status(primary).unrepaired_bytes == 0,
+	      checkpoint());
+	assert_is_mended(primary);
+}
+
+static void a_known_place_is_repaired_before_a_pass_comes(void **)
+{
+	struct verifier *v = primary->store->verifier;
+
+	rot(primary, PLACE + 5000, "rot");
+	pthread_mutex_lock(&v->claiming); /* no batch of a pass begins */
+	backup_reads_bad_block(CURRENT);
+	UNTIL(status(primary).mended_here_bytes > 0 && status(primary).unrepaired_bytes == 0,
+	      checkpoint());
+	pthread_mutex_unlock(&v->claiming);
+	assert_is_mended(primary);
+}
+
+static void *read_place(void *buf)
+{
+	return store_read(primary->store, 0, PLACE - 512, buf, 2 * UNIT) == 0 ? buf : NULL;
+}
+
+/* The link needs this thread meanwhile. */
+static bool guest_reads(uint8_t *buf)
+{
+	pthread_t thread;
+	void *result;
+
+	assert_int_equal(pthread_create(&thread, NULL, read_place, buf), 0);
+	UNTIL(pthread_tryjoin_np(thread, &result) == 0, pump());
+	return result != NULL;
+}
+
+static void a_read_error_is_served_from_the_backup_and_mended(void **)
+{
+	static uint8_t good[2 * UNIT], got[2 * UNIT];
+
+	write_unit("the guest's");
+	assert_true(guest_reads(good));
+	rot(primary, PLACE + 5000, BAD_SECTOR);
+	assert_true(guest_reads(got));
+	assert_memory_equal(got, good, sizeof(good));
+	UNTIL(status(primary).unread.range[0].to == 0, checkpoint());
+	assert_is_mended(primary);
+}
+
+static void a_read_error_is_not_served_with_wrong_data(void **)
+{
+	static uint8_t got[2 * UNIT];
+
+	rot(primary, PLACE + 5000, BAD_SECTOR);
+	rot(backup, PLACE + 9000, "rot");
+	assert_false(guest_reads(got));
+}
+
 static void the_rate_is_a_bound(void **state)
 {
 	uint64_t began = now_boot_ms();
@@ -777,6 +962,18 @@ int main(void)
 		CASE(a_peer_without_places_verifies_a_bad_block),
 		cmocka_unit_test_prestate_setup_teardown(the_rate_is_a_bound, set_up, tear_down,
 							 &slow),
+		CASE(a_backup_of_the_last_release_repairs_after_a_switchover),
+		CASE(the_first_sync_s_hash_mends_the_primary),
+		CASE(the_first_sync_s_hash_mends_the_backup),
+		CASE(a_verification_s_hash_outlasts_restarts_and_roles),
+		CASE(a_write_that_the_backup_has_lost_is_not_taken_back),
+		CASE(rot_on_both_nodes_overwrites_neither),
+		CASE(an_order_goes_before_the_hash),
+		CASE(what_the_guest_has_booted_from_is_not_taken_back),
+		CASE(a_full_resync_spreads_no_rot),
+		CASE(a_known_place_is_repaired_before_a_pass_comes),
+		CASE(a_read_error_is_served_from_the_backup_and_mended),
+		CASE(a_read_error_is_not_served_with_wrong_data),
 		CASE(a_peer_without_checks_gets_no_message),
 		CASE(a_range_outside_the_disks_ends_the_link),
 	};

@@ -211,7 +211,7 @@ static int decode(const uint8_t *frame, size_t bytes)
 	uint8_t *exact = malloc(f.payload_bytes); /* for the sanitizer */
 	struct verify_state v;
 	uint64_t token;
-	bool named;
+	enum verify_places_kind kind;
 	int rc = -EBADMSG;
 
 	f.payload = memcpy(exact, frame + STORE_FRAME_HEADER_BYTES, f.payload_bytes);
@@ -225,7 +225,7 @@ static int decode(const uint8_t *frame, size_t bytes)
 			    got_ask.bytes);
 	}
 	if (verify_msg_type(&f) == VERIFY_MSG_PLACES &&
-	    (rc = verify_get_places(&f, &v.disputed, &named)) == 0)
+	    (rc = verify_get_places(&f, &v.disputed, &kind)) == 0)
 		assert_true(places_bytes(&v.disputed) <= PLACES_END);
 	free(exact);
 	return rc;
@@ -267,13 +267,15 @@ static void messages_of_any_bytes(void **state)
 	assert_memory_equal(&theirs, &ours, sizeof(ours));
 	cut_and_flip(frame, verify_put_state(frame, &v, 3));
 	cut_and_flip(frame,
-		     verify_put_places(frame, &(struct verify_places){ { { 512, UNIT } } }, true));
+		     verify_put_places(frame, &(struct verify_places){ { { 512, UNIT } } },
+				       PLACES_UNREAD));
 }
 
 static void the_status_word(void **state)
 {
 	static struct verify_status s = {
-		VERIFY_PHASE_WAITING, VERIFY_OLD_PEER, UINT64_MAX, 2, 3, 4, 5, 6, 7, 8, true, {}, {}
+		VERIFY_PHASE_WAITING, VERIFY_OLD_PEER, UINT64_MAX, 2, 3, 4, 5, 6, 7, 8, 9, 10, true,
+		{}, {}
 	};
 	char text[VERIFY_STATUS_TEXT_MAX];
 	struct verify_status got;
