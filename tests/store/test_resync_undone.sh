@@ -4,7 +4,13 @@
 # shellcheck source=tests/store/two_disks.sh
 . "$(dirname "$0")/two_disks.sh"
 
-throttle() { tc qdisc replace dev va root tbf rate "$1" burst 64k latency 100ms; }
+link_carries() { # MBYTES
+	nft -f - <<-END
+		table inet cut {
+			chain out { type filter hook output priority 0; oifname va quota over $1 mbytes drop; }
+		}
+	END
+}
 overwritten() { [ "$(sum b)" != "$older" ]; }
 came_back() { ! overwritten || fail "$step: b's disk is not as it was"; }
 
@@ -17,17 +23,15 @@ writes_much() {
 
 begins_resync() {
 	older=$(sum b)
-	throttle 80mbit
 	up b
+	link_carries 30
 	run a protect
-	POLL_S=0.01 eventually "b's disk is being overwritten" overwritten
-	throttle 8kbit
-	value_equals b disks torn || fail "$step: the resync has ended already"
+	eventually "b's disk is being overwritten" overwritten
+	[ "$(sum a)" != "$(sum b)" ] || fail "$step: the resync has ended already"
 }
 
 # b has older disks, and is in the middle of its resync when a dies.
 tears() {
-	throttle 10gbit
 	fresh
 	image "$dir/a/disk" 7 64M
 	truncate -s 64M "$dir/b/disk"
@@ -40,7 +44,7 @@ tears() {
 	"${@:-:}"
 	begins_resync
 	crash a
-	throttle 10gbit
+	nft delete table inet cut
 }
 
 begin "both hosts fail: the older disks boot on an order, and not before"

@@ -178,7 +178,7 @@ await above b verify_completed_at $((EPOCHSECONDS + 1))
 
 echo "the primary's drive rots: the good data survive restarts, and can be named"
 primary=b
-set_key verify 0
+set_key verify off
 restart a
 restart b
 await is b state protected

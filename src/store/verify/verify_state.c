@@ -224,7 +224,7 @@ void verify_retire(struct verify_state *v, uint64_t end, const struct verify_res
 
 void verify_retire_early(struct verify_state *v, const struct verify_result *r)
 {
-	const uint64_t before = places_bytes(&v->disputed);
+	const uint64_t before = places_bytes(&v->disputed), was_counted = counted(v);
 	uint64_t resolved;
 
 	places_remove(&v->disputed, r->range);
@@ -233,7 +233,8 @@ void verify_retire_early(struct verify_state *v, const struct verify_result *r)
 	resolved = before - min_u64(before, places_bytes(&v->disputed));
 	v->left -= min_u64(v->left, resolved - min_u64(resolved, v->pending));
 	v->pending -= min_u64(v->pending, resolved);
-	v->repaired += r->found - r->left;
+	/* A resync may have repaired them already. */
+	v->repaired += max_u64(r->found - r->left, was_counted - counted(v));
 }
 
 /* ---- two nodes ---- */
