@@ -89,6 +89,28 @@ guest "write -P 5 0 4k"
 settled
 ! grep 'Assertion\|the disk store is gone' a.log || fail "$step: the store has died"
 
+begin "an archive that its storage has damaged is not done"
+"${CC:-gcc}" -shared -fPIC -o rots.so -x c - <<'END'
+#define _GNU_SOURCE
+#include <stdio.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+int fsync(int fd)
+{
+	char link[32], path[4096] = "";
+
+	sprintf(link, "/proc/self/fd/%d", fd);
+	if (readlink(link, path, sizeof(path) - 1) > 0 && strstr(path, "/rotten.part-") &&
+	    strstr(path, "json") == NULL && strstr(path, "conf") == NULL)
+		(void)!pwrite(fd, "rot", 3, 4096);
+	return syscall(SYS_fsync, fd);
+}
+END
+ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$dir/rots.so \
+	refuses "rotten does not read back.*check its storage" a snapshot rotten --full
+! compgen -G 'rotten*' || fail "$step: it is left there"
+
 begin "a target that is full is named, and nothing is left there"
 refuses "small/tue.*No space left" a snapshot small/tue --full
 guest "write -P 7 0 4M"

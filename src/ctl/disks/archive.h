@@ -56,6 +56,9 @@ int archive_open(json_t **index, const char *dir, const char *vm, const char *on
 		 size_t err_bytes);
 /* Refuses if a file of its chain is missing, or has another size.  It reads neither disks nor hashes. */
 int archive_check_present(const char *dir, const char *vm, char *err, size_t err_bytes);
+/* All data of this one archive, as the storage has them and not the page cache. */
+[[nodiscard]] int archive_check_stored(const char *dir, const char *vm, char *err,
+				       size_t err_bytes);
 /* The index alone.  *index is a new reference, also after a failure. */
 int archive_read_index(json_t **index, const char *dir, const char *vm, char *err,
 		       size_t err_bytes);

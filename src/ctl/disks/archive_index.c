@@ -370,3 +370,37 @@ int archive_check_present(const char *dir, const char *vm, char *err, size_t err
 	json_decref(index);
 	return rc;
 }
+
+/* Only clean pages go (posix_fadvise(2)).  A file that cannot be opened is reported by its check. */
+static void drop_cached_pages(const json_t *index, const char *dir)
+{
+	const json_t *files = json_object_get(index, "files");
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < json_array_size(files); i++) {
+		const char *name = show_str(json_array_get(files, i), "name");
+		const int fd = open(archive_path(path, dir, name),
+				    O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+
+		if (fd >= 0) {
+			(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+			close(fd);
+		}
+	}
+}
+
+int archive_check_stored(const char *dir, const char *vm, char *err, size_t err_bytes)
+{
+	json_t *index = nullptr;
+	int rc = archive_read_index(&index, dir, vm, err, err_bytes);
+
+	if (rc == 0) {
+		drop_cached_pages(index, dir);
+		rc = check_archive(index, dir, "", err, err_bytes);
+		drop_cached_pages(index, dir);
+	}
+	if (rc == 0)
+		rc = check_hashes(index, dir, err, err_bytes);
+	json_decref(index);
+	return rc;
+}

@@ -194,6 +194,19 @@ static int write_index(struct writing *w)
 	return rc;
 }
 
+static int read_back(struct writing *w)
+{
+	char why[PATH_MAX + 256];
+	int rc = archive_check_stored(w->work.path, w->cfg->name, why, sizeof(why));
+
+	if (rc == 0)
+		rc = archive_check_present(w->work.path, w->cfg->name, why, sizeof(why));
+	if (rc < 0)
+		set_err(ERR(w), rc, "%s does not read back as it was written: check its storage (%s)",
+			w->to, why);
+	return rc;
+}
+
 /* rename() replaces no directory that has files. */
 static int deliver(struct writing *w)
 {
@@ -201,6 +214,9 @@ static int deliver(struct writing *w)
 
 	if (w->streams)
 		return archive_tar_end(&w->tar, ERR(w));
+	rc = read_back(w);
+	if (rc < 0)
+		return rc;
 	rc = rename(w->work.path, w->to) < 0 ? -errno : durable_file_sync_dir(w->to);
 	return rc < 0 ? set_err(ERR(w), rc, "%s: %s", w->to, strerror(-rc)) : 0;
 }

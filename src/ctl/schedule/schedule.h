@@ -53,6 +53,9 @@ enum schedule_health schedule_health_of(const struct archive_plan *p,
 bool schedule_is_my_turn(const struct archive_plan *p, const struct schedule_state *s,
 			 bool has_backup, time_t now);
 
+/* Whether tonight reads the data of the archive that has `newer` ones after it. */
+[[nodiscard]] bool schedule_checks_tonight(const struct archive_plan *p, size_t newer);
+
 struct schedule_archive {
 	char name[NAME_MAX + 1], id[32];
 	char needs[32]; /* the id of the one before it; "": it is a full one */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* schedule_rules.c - what is due, who takes it, and what stays; see schedule.h. */
 #include <string.h>
+#include <sys/param.h>
 
 #include "schedule.h"
 
@@ -59,6 +60,15 @@ bool schedule_is_my_turn(const struct archive_plan *p, const struct schedule_sta
 	if (s->failed >= since && s->failed <= now && now - s->failed < RETRY_S)
 		return false;
 	return !has_backup || p->quiesce || now < since || now - since >= SCHEDULE_LOOK_S;
+}
+
+/* It counts archives, so a night without one skips no check.  A short plan has each one read before it
+ * is deleted. */
+bool schedule_checks_tonight(const struct archive_plan *p, size_t newer)
+{
+	constexpr unsigned int NIGHTS_MAX = 7;
+
+	return (newer + 1) % MIN(NIGHTS_MAX, MAX(p->keep, p->chain)) == 0;
 }
 
 static void keep_with_chain(struct schedule_archive *a, size_t n, struct schedule_archive *from)

@@ -75,6 +75,25 @@ static bool can_continue(struct look *l, const char *previous)
 	return can;
 }
 
+/* Reads tonight's part of the archives up to `newest`. */
+static bool has_sound_data(struct look *l, const struct schedule_dir *d,
+			   const struct schedule_archive *newest)
+{
+	char path[PATH_MAX], why[sizeof(l->unreadable)];
+	size_t newer = 0;
+
+	for (size_t i = (size_t)(newest - d->archive) + 1; i-- > 0;) {
+		if (!d->archive[i].is_own || !schedule_checks_tonight(&l->plan, newer++))
+			continue;
+		archive_path(path, l->cfg->archive_dir, d->archive[i].name);
+		if (archive_check_stored(path, l->cfg->name, why, sizeof(why)) < 0) {
+			memcpy(l->unreadable, why, sizeof(why));
+			return false;
+		}
+	}
+	return true;
+}
+
 /* An archive without a readable index is not listed, so the one before it passes for the newest. */
 static bool has_lost_newest(const struct look *l, const struct schedule_dir *d,
 			    const struct schedule_archive *newest)
@@ -99,7 +118,7 @@ static enum ctl_exit take(const struct ctl *ctl, struct look *l, const struct sc
 	snapshot.schedule = d->id;
 	if (has_lost_newest(l, d, before))
 		snprintf(l->unreadable, sizeof(l->unreadable), "%s", d->damage);
-	else if (before != NULL &&
+	else if (before != NULL && has_sound_data(l, d, before) &&
 		 can_continue(l, archive_path(previous, l->cfg->archive_dir, before->name)))
 		snapshot.since = previous;
 	if (l->plan.quiesce) /* a guest that is off has nothing to freeze */

@@ -73,12 +73,24 @@ static void what_a_kept_or_foreign_archive_needs_stays(void **state)
 	}
 }
 
+static void each_archive_is_read_weekly_and_before_it_goes(void **)
+{
+	const struct archive_plan usual = ARCHIVE_PLAN_DEFAULT, brief = { .keep = 3, .chain = 1 };
+	char nights[15] = "";
+
+	for (size_t newer = 0; newer < 14; newer++)
+		nights[newer] = schedule_checks_tonight(&usual, newer) ? 'x' : '-';
+	assert_string_equal(nights, "------x------x");
+	assert_true(schedule_checks_tonight(&brief, 2));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_day_has_one_slot_also_when_the_clocks_change),
 		cmocka_unit_test(the_backup_goes_first_and_a_failure_waits_an_hour),
 		cmocka_unit_test(what_a_kept_or_foreign_archive_needs_stays),
+		cmocka_unit_test(each_archive_is_read_weekly_and_before_it_goes),
 	};
 
 	setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
