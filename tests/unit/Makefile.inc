@@ -27,6 +27,7 @@ UNIT_TESTS = \
 	tests/unit/cluster/test_decide_action \
 	tests/unit/cluster/test_decide_held \
 	tests/unit/cluster/test_decide_leave \
+	tests/unit/cluster/test_cold_boot \
 	tests/unit/cluster/test_verdicts \
 	tests/unit/config/test_config_forms \
 	tests/unit/config/test_config_hotplug \
@@ -270,6 +271,7 @@ tests_unit_cluster_test_decide_action_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 tests_unit_cluster_test_decide_held_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_cluster_test_verdicts_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
+tests_unit_cluster_test_cold_boot_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_cluster_test_decide_leave_SOURCES = tests/unit/cluster/test_decide_leave.c
 tests_unit_cluster_test_decide_leave_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
