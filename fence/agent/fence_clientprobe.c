@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "core_dump.h"
 #include "fence_run.h"
 #include "guard_run.h"
 #include "sandbox.h"
@@ -140,6 +141,7 @@ int main(int argc, char **argv)
 	int rc = fence_options_init(&o, err, sizeof(err));
 	int code = EXIT_SUCCESS;
 
+	core_dumps_forbid();
 	if (rc == 0)
 		rc = argc > 1 ? fence_options_argv(&o, argc, argv, err,
 						   sizeof(err))

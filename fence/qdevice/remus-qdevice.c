@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "background.h"
+#include "core_dump.h"
 #include "log.h"
 #include "qdevice_daemon.h"
 #include "qdevice_status.h"
@@ -352,6 +353,7 @@ int main(int argc, char **argv)
 	struct options o = { 0 };
 	int rc, fd = -1;
 
+	core_dumps_forbid();
 	rc = parse(argc, argv, &o);
 	if (rc != 0)
 		return rc - 1;

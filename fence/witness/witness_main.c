@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "background.h"
+#include "core_dump.h"
 #include "disk_check.h"
 #include "log.h"
 #include "resting_timer.h"
@@ -460,6 +461,7 @@ int main(int argc, char **argv)
 	char err[1024] = "";
 	int rc;
 
+	core_dumps_forbid();
 	rc = parse(argc, argv, &o);
 	if (rc != 0)
 		return rc - 1;

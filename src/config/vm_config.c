@@ -176,6 +176,7 @@ void vm_config_free(struct vm_config *c)
 	free(c->tap);
 	free(c->bridge);
 	free(c->durable);
+	free(c->unencrypted_state);
 	free(c->source);
 	free(c->key_file);
 	free(c->arbiter);

@@ -193,6 +193,7 @@ struct vm_config {
 	struct vm_disk new_disk; /* is being attached, and no guest has it: vm_config_new_disk() */
 	uint32_t former_copies; /* of the disks, on nodes that may come back */
 	char *source;	     /* the node that has their data at the first start; NULL: not said */
+	char *unencrypted_state; /* beside an encrypted disk: refuse (default) | allow */
 	char *durable;	     /* what a flush outlives: both (default) | memory */
 	char *archive_dir; /* NULL: no archives are scheduled */
 	struct archive_plan archive_plan; /* all 0: the default */

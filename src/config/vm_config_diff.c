@@ -30,6 +30,7 @@ static const struct {
 	{ "verify", CONFIG_AT_RESTART },
 	{ "verify_rate", CONFIG_AT_RESTART },
 	{ "former_copies", CONFIG_AT_RESTART },
+	{ "unencrypted_state", CONFIG_AT_RESTART },
 	{ "tracker", CONFIG_AT_RESTART },
 	{ "gate_queue", CONFIG_AT_RESTART },
 	{ "max_in_flight", CONFIG_AT_RESTART },

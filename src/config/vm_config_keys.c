@@ -35,6 +35,8 @@ static const struct key keys[] = {
 	{ "new_disk", .kind = &kind_new_disk },
 	{ "durable", &kind_choice, AT(durable), .choices = "|both|memory|",
 	  .fallback = "both" },
+	{ "unencrypted_state", &kind_choice, AT(unencrypted_state), .choices = "|refuse|allow|",
+	  .fallback = "refuse" },
 	{ "former_copies", &kind_u32, AT(former_copies), .min = 0, .max = VM_NODES_MAX - 2,
 	  .fallback = "3" },
 	{ "verify", .kind = &kind_verify, .fallback = "7d" },

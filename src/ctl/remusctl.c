@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "config_value.h"
+#include "core_dump.h"
 #include "remote.h"
 #include "util.h"
 
@@ -373,8 +374,10 @@ int main(int argc, char **argv)
 {
 	struct ctl ctl = { .timeout_ms = TIMEOUT_MS_DEFAULT, .config_dir = REMUS_CONFDIR };
 	char err[ERR_BYTES] = "";
-	enum ctl_exit x = run(&ctl, argc, argv, err, sizeof(err));
+	enum ctl_exit x;
 
+	core_dumps_forbid();
+	x = run(&ctl, argc, argv, err, sizeof(err));
 	if (x != CTL_DONE)
 		print_failure(&ctl, x, err);
 	/* A full disk or a closed pipe must not look like a result. */

@@ -27,6 +27,8 @@ src_libremus_a_SOURCES += \
 	src/disks/nbd_export.h \
 	src/disks/nbd_io.c \
 	src/disks/nbd_io.h \
+	src/disks/encryption.c \
+	src/disks/encryption.h \
 	src/disks/new_disk.c \
 	src/disks/new_disk.h \
 	src/disks/path_watch.c \

@@ -19,6 +19,7 @@
 #include "disk_image.h"
 #include "disk_job.h"
 #include "distribution.h"
+#include "encryption.h"
 #include "resting_timer.h"
 #include "sandbox.h"
 #include "unix_connect.h"
@@ -156,6 +157,14 @@ static int add(char **argv, size_t *n, const char *fmt, ...)
 	return 0;
 }
 
+static bool exposes_a_disk(const struct vm_config *c)
+{
+	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++)
+		if (!d->readonly && encryption_is_bypassed(c, d->path[c->self]))
+			return true;
+	return false;
+}
+
 static int make_argv(const struct store_process_start *s, char **argv)
 {
 	const struct vm_config *c = s->cfg;
@@ -188,6 +197,8 @@ static int make_argv(const struct store_process_start *s, char **argv)
 		rc |= add(argv, &n, "retained=/proc/self/fd/%d", RETAINED_FD);
 	else if (s->retained != NULL)
 		rc |= add(argv, &n, "retained=%s", s->retained);
+	if (exposes_a_disk(c))
+		rc |= add(argv, &n, "exposed=yes");
 	if (s->stale)
 		rc |= add(argv, &n, "stale=yes");
 	if (has_paused_writer(c))

@@ -16,6 +16,7 @@
 
 #include "config_value.h"
 #include "disk_image.h"
+#include "encryption.h"
 #include "store_process.h"
 #include "util.h"
 
@@ -143,6 +144,16 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 		look_at_format(f, d, &i);
 	if (rc < 0 || d->readonly)
 		return;
+	/* A VM that has this disk already must still be able to boot. */
+	if (encryption_is_bypassed(f->c, path))
+		say(f,
+		    f->c->libvirt_has_disks || (f->c->attaches_disk && d == f->c->disk + f->c->disks - 1) ?
+			    HOST_FIT_PROBLEM :
+			    HOST_FIT_NOTE,
+		    d,
+		    "is encrypted, and %s, which would get its writes, is not, so the VM cannot be "
+		    "protected: set state_dir to an encrypted place, or unencrypted_state = allow",
+		    f->c->state_dir);
 	if (d->shared) /* whoever has it open may be the other node */
 		return;
 	if (!f->runs && in_use(path, i.device))

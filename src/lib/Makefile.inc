@@ -66,6 +66,7 @@ src_libremus_a_SOURCES += \
 	src/lib/process/child.h \
 	src/lib/process/child_run.c \
 	src/lib/process/child_run.h \
+	src/lib/process/core_dump.h \
 	src/lib/process/jail.c \
 	src/lib/process/jail.h \
 	src/lib/process/jail_trace.c \

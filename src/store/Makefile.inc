@@ -9,6 +9,8 @@ STORE_SOURCES = \
 	src/store/store.h \
 	src/store/store_page.h \
 	src/store/store_epochs.c \
+	src/store/store_erase.c \
+	src/store/store_erase.h \
 	src/store/store_faults.c \
 	src/store/store_faults.h \
 	src/store/store_formers.c \
@@ -90,6 +92,8 @@ STORE_SOURCES = \
 	src/store/file/disk_wait.h \
 	src/store/file/disk_zero.c \
 	src/store/file/disk_zero.h \
+	src/store/file/file_erase.c \
+	src/store/file/file_erase.h \
 	src/store/file/iov_source.h \
 	src/store/file/slot_label.c \
 	src/store/file/slot_label.h \

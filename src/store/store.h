@@ -48,6 +48,7 @@ struct store_config {
 	 * as well, in memory, for a takeover. */
 	bool shared;
 	const char *retained; /* a file that store_retain() has written; NULL: none */
+	bool exposed; /* `state` is not encrypted and a disk is, so no link may fill its files */
 	bool create; /* a disk's file that is missing is created, blank */
 	/* The caller has seen that only a paused QEMU has the files open for writing.  The image
 	 * locks still keep that from resuming. */

@@ -123,6 +123,8 @@ static int open_own(struct store *s, int dir)
 		rc = disk_file_make(&s->pair_file, dir, "pair", PAIR_BYTES);
 	if (rc == 0)
 		rc = disk_file_make(&s->undo_file, dir, "undo", UNDO_BLOCK);
+	if (rc == 0 && (s->erasing.undo_fd = openat(dir, "undo", O_WRONLY | O_CLOEXEC)) < 0)
+		rc = -errno;
 	if (rc == 0)
 		rc = disk_file_make(&s->hashes_file, dir, "hashes", HASHES_FILE_BYTES_MIN);
 	return rc == 0 ? open_spill(s, dir) : rc;
@@ -290,6 +292,7 @@ static int open_all(struct store *s, char *err, size_t err_bytes)
 	if (rc != 0)
 		return set_err(err, err_bytes, rc, "%s: cannot recover the disks: %s",
 			       state, strerror(-rc));
+	room.stale_bytes = s->spill.bytes;
 	s->epochs.held = held_new(HELD_DISKS_MAX, &room);
 	if (s->epochs.held == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
@@ -311,7 +314,8 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	if (c->shared)
 		s->config.formers = 0;
 	s->journal.fd = s->spill.fd = s->pair_file.fd = s->formers_file.fd = -1;
-	s->undo_file.fd = s->hashes_file.fd = -1;
+	s->undo_file.fd = s->hashes_file.fd = s->erasing.undo_fd = -1;
+	pthread_mutex_init(&s->erasing.lock, NULL);
 	s->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
 		s->disk[i].fd = s->map[i].fd = -1;
@@ -366,6 +370,7 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 
 void store_close(struct store *s)
 {
+	worker_stop(&s->erasing.worker, WORKER_FOREVER);
 	verify_stop(s); /* its threads ask the peer, whose thread reads for it */
 	store_peer_close(s);
 	(void)store_new_close(s, false);
@@ -389,6 +394,9 @@ void store_close(struct store *s)
 	disk_file_close(&s->formers_file);
 	disk_file_close(&s->undo_file);
 	disk_file_close(&s->hashes_file);
+	if (s->erasing.undo_fd >= 0)
+		close(s->erasing.undo_fd);
+	pthread_mutex_destroy(&s->erasing.lock);
 	if (s->news >= 0)
 		close(s->news);
 	pthread_cond_destroy(&s->wake.done);

@@ -9,6 +9,7 @@
  *	store_open.c	its files
  *	store_guard.c	whether another program changes them; store_source.c: accepting that
  *	store_undo.c	the older disks during a resync
+ *	store_erase.c	guest data that are no longer needed
  *	store_snapshot.c an image of a disk
  *	store_link.c	a link's socket; _send.c, _stream.c and _copy.c the primary's, _take.c the backup's
  *	store_formers.c	former copies, from the primary to the backup
@@ -16,7 +17,7 @@
  *	store_new.c	a disk that is to be attached; store_members.c: it joins, or one leaves
  *
  * Each lock is in a struct with what it guards, and is called by that struct's name.  They are
- * taken in the order of those structs: changing, links, accepting, disks, loan, epochs, marks, wake.
+ * taken in the order of those structs: erasing, changing, links, accepting, disks, loan, epochs, marks, wake.
  * An _Atomic member is also used without its lock.
  */
 #ifndef REMUS_STORE_PRIV_H
@@ -85,6 +86,13 @@ struct store {
 		_Atomic uint64_t overdue_ns; /* when the next read may pass without credit */
 	} reading;
 
+	/* One step of store_erase.c at a time. */
+	struct {
+		pthread_mutex_t lock;
+		struct worker worker;
+		int undo_fd; /* its syncs take no error away from the log's (fsync(2)) */
+	} erasing;
+
 	/* One change of the disks or their sizes at a time. */
 	struct {
 		pthread_mutex_t lock;
@@ -117,6 +125,7 @@ struct store {
 		bool half; /* an epoch was written to the disks in part */
 		struct pair pair;
 		struct undo *undo; /* NULL: the disks are shared */
+		uint64_t undo_erased; /* bytes of its file, since the last write */
 		uint64_t paired; /* `first`, once the maps were cleared for it */
 		uint64_t copied; /* a backup's first epoch, while its maps have the copy's marks */
 		uint64_t confirmed, confirmed_ms, tidied_ms;

@@ -61,6 +61,7 @@ static int reserve(void *ctx, uint64_t file_bytes)
 	struct store *s = ctx;
 	struct statvfs fs;
 
+	s->disks.undo_erased = 0;
 	if (file_bytes <= s->undo_file.bytes)
 		return 0;
 	if (fstatvfs(s->undo_file.fd, &fs) < 0)

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "core_dump.h"
 #include "page_cache.h"
 #include "stream_tool.h"
 #include "util.h"
@@ -387,6 +388,7 @@ int main(int argc, char **argv)
 	const struct command *cmd = NULL;
 	enum tool_exit x = TOOL_USAGE;
 
+	core_dumps_forbid();
 	input_catch_signals();
 	if (parse_options(&t, argc, argv) == 0 &&
 	    parse_words(&t, &cmd, argc - optind, argv + optind) == 0)

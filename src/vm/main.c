@@ -22,6 +22,7 @@
 #include <unistd.h>
 
 #include "background.h"
+#include "core_dump.h"
 #include "crash.h"
 #include "job.h"
 #include "kept.h"
@@ -379,6 +380,7 @@ int main(int argc, char **argv)
 	qb_loop_t *loop;
 	bool patient;
 
+	core_dumps_forbid();
 	if (argc > 0 && strcmp(argv[0], KEEPER_NAME) == 0)
 		return crash_keeper(argv);
 	o.restarted = reexec_init(argv);

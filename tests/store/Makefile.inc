@@ -42,6 +42,7 @@ STORE_SH = \
 	tests/store/test_lasting_failures.sh \
 	tests/store/test_one_authority.sh \
 	tests/store/test_reinstalled_holder.sh \
+	tests/store/test_erased.sh \
 	tests/store/test_foreign_disks.sh \
 	tests/store/test_lost_disks.sh \
 	tests/store/test_precopy_status.sh \

@@ -39,7 +39,10 @@ if command -v cibadmin >/dev/null; then
 else
 	echo "skipped another VM of that name in the cluster: Pacemaker is not installed"
 fi
+printf left-by-a-crash >"$dir/a/state/vm1.disks/spill"
+exec {spill}<"$dir/a/state/vm1.disks/spill"
 out=$(admin a remove vm1 2>&1) || fail "$out"
+[ -z "$(tr -d '\0' <&"$spill")" ] || fail "the spill file was deleted with its data"
 [[ $out == *"Left on b: $dir/b/disk (disk)"*"ran last on a"* ]] || fail "$out"
 has a 0x51 || fail "a write is lost"
 left=$(find "$dir"/[ab]/*/ -mindepth 1)

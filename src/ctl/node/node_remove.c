@@ -14,6 +14,7 @@
 #include "discard.h"
 #include "disk_file.h"
 #include "disk_image.h"
+#include "file_erase.h"
 #include "ipc.h"
 #include "journal.h"
 #include "kept.h"
@@ -314,6 +315,9 @@ static int remove_path(const struct removal *r, const char *path, unsigned int d
 		return 0;
 	if (lstat(path, &st) == 0 && S_ISDIR(st.st_mode) && depth < DEPTH_MAX)
 		rc = remove_entries(r, path, depth);
+	else if (strstr(path, ".disks/") != NULL && (rc = file_erase_path(path)) < 0)
+		return set_err(r->err, r->err_bytes, -EIO, "cannot erase %s: %s", path,
+			       strerror(-rc));
 	if (rc < 0 || remove(path) == 0 || errno == ENOENT)
 		return rc;
 	if (errno != ENOTEMPTY)

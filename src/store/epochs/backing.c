@@ -550,3 +550,8 @@ struct hashes *backing_hashes(const struct backing *b)
 {
 	return b->hashes;
 }
+
+struct journal *backing_journal(struct backing *b)
+{
+	return b->journal;
+}

@@ -153,6 +153,7 @@ uint64_t backing_bytes(const struct backing *b, unsigned int disk);
 /* What the other node may lack, complete when the journal is empty. */
 struct changes *backing_changes(struct backing *b, unsigned int disk);
 struct formers *backing_formers(struct backing *b); /* as complete as these */
+struct journal *backing_journal(struct backing *b); /* to erase it */
 struct hashes *backing_hashes(const struct backing *b); /* from any thread; may be NULL */
 
 #endif

@@ -14,6 +14,7 @@ struct chunks {
 	struct chunk *spares; /* of memory */
 	unsigned int nspares;
 	struct chunk *slots; /* of the spill file, free again */
+	struct chunk *erased; /* the same, without data */
 	uint64_t spill_end;
 };
 
@@ -56,6 +57,7 @@ void chunks_free(struct chunks *p)
 	assert(p->use.memory_bytes == 0 && p->use.spill_bytes == 0);
 	free_list(p->spares);
 	free_list(p->slots);
+	free_list(p->erased);
 	free(p);
 }
 
@@ -98,7 +100,7 @@ static struct chunk *take_memory(struct chunks *p)
 
 static struct chunk *take_slot(struct chunks *p)
 {
-	struct chunk *c = pop(&p->slots);
+	struct chunk *c = pop(p->slots != NULL ? &p->slots : &p->erased);
 
 	if (c == NULL) {
 		c = calloc(1, sizeof(*c));
@@ -146,6 +148,24 @@ void chunks_give(struct chunks *p, struct chunk *c)
 	}
 	free(c->memory);
 	free(c);
+}
+
+struct chunk *chunks_take_stale(struct chunks *p)
+{
+	struct chunk *erased = p->erased, *c = nullptr;
+
+	p->erased = nullptr; /* so that take_slot() goes on into what the earlier user has left */
+	if (p->use.spill_bytes == 0 && (p->slots != nullptr || p->spill_end < p->config.stale_bytes))
+		c = take_slot(p);
+	p->erased = erased;
+	return c;
+}
+
+void chunks_give_erased(struct chunks *p, struct chunk *c)
+{
+	p->use.spill_bytes -= CHUNK_BYTES;
+	c->next = p->erased;
+	p->erased = c;
 }
 
 void chunks_charge(struct chunks *p, int64_t bytes)

@@ -37,6 +37,7 @@ struct chunks_config {
 	uint64_t memory_bytes; /* at least two chunks */
 	uint64_t spill_bytes;  /* 0: no spill file */
 	struct store_file spill;
+	uint64_t stale_bytes; /* that an earlier user has left in it */
 };
 
 struct chunks;
@@ -49,6 +50,9 @@ enum chunks_state chunks_state(const struct chunks *p);
 /* NULL: CHUNKS_WAIT, or the system has no memory. */
 struct chunk *chunks_take(struct chunks *p);
 void chunks_give(struct chunks *p, struct chunk *c);
+/* A free chunk of the spill file that was not erased since its use.  NULL: none, or the file is in use. */
+[[nodiscard]] struct chunk *chunks_take_stale(struct chunks *p);
+void chunks_give_erased(struct chunks *p, struct chunk *c);
 /* Other memory that belongs to held writes, added to the bill or taken off it. */
 void chunks_charge(struct chunks *p, int64_t bytes);
 void chunks_valve(struct chunks *p, bool open);

@@ -738,3 +738,8 @@ void held_use(const struct held *h, struct chunks_use *out)
 {
 	chunks_use(h->room, out);
 }
+
+struct chunks *held_room(struct held *h)
+{
+	return h->room;
+}

@@ -143,6 +143,7 @@ int held_discard(struct held *h);
 uint64_t held_sealed_bytes(const struct held *h); /* written in all epochs but the open one */
 void held_valve(struct held *h, bool open); /* chunks.h */
 enum chunks_state held_state(const struct held *h);
+struct chunks *held_room(struct held *h); /* to erase its spill file */
 void held_use(const struct held *h, struct chunks_use *out);
 
 #endif

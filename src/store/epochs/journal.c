@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "slot_label.h"
 #include "xxh3_add.h"
@@ -44,6 +45,9 @@ struct journal {
 	int failed; /* until journal_mend() */
 	struct journal_label label;
 	bool labelled, label_unstored;
+	/* Positions, which may be a lap before 0: */
+	int64_t erased, stale, aged; /* until here */
+	int64_t older;		     /* the other slot's, which counts if the newer one is damaged */
 	/* The epoch being written: */
 	struct frame frame;
 	uint64_t at; /* the end of its body so far */
@@ -104,6 +108,7 @@ static int write_slot(struct journal *j, const struct mark *tail)
 		j->failed = rc;
 	if (rc == 0) {
 		j->slot_count++;
+		j->older = (int64_t)j->tail.position;
 		j->tail = *tail;
 		j->label_unstored = false;
 	}
@@ -271,6 +276,11 @@ static int scan(struct journal *j)
 	return rc;
 }
 
+static int64_t lap_before_head(const struct journal *j)
+{
+	return (int64_t)(j->head.position - j->ring_bytes);
+}
+
 int journal_open(struct journal **out, const struct store_file *f, uint64_t bytes,
 		 uint64_t seed)
 {
@@ -292,11 +302,14 @@ int journal_open(struct journal **out, const struct store_file *f, uint64_t byte
 		rc = read_label(j);
 	if (rc == 0)
 		rc = scan(j);
-	if (rc != 0)
+	if (rc != 0) {
 		journal_close(j);
-	else
-		*out = j;
-	return rc;
+		return rc;
+	}
+	j->erased = j->stale = j->older = lap_before_head(j);
+	j->aged = (int64_t)j->tail.position;
+	*out = j;
+	return 0;
 }
 
 void journal_close(struct journal *j)
@@ -323,7 +336,54 @@ int journal_grow(struct journal *j, uint64_t bytes)
 	if (!journal_empty(j))
 		return -EBUSY;
 	j->ring_bytes = ring_of(bytes);
+	j->erased = lap_before_head(j);
 	return write_both_slots(j);
+}
+
+/* ---- erasing ---- */
+
+/* An epoch that did not end has left data behind the head, which is a lap before it too. */
+static void note_abandoned(struct journal *j)
+{
+	if (j->at > j->head.position)
+		j->erased = lap_before_head(j);
+	j->at = j->head.position;
+}
+
+int journal_age(struct journal *j)
+{
+	j->stale = j->aged;
+	j->aged = (int64_t)j->tail.position;
+	if (j->older >= j->stale)
+		return 0;
+	return j->failed != 0 ? j->failed : write_slot(j, &j->tail);
+}
+
+struct journal_range journal_stale(struct journal *j, uint64_t most)
+{
+	const int64_t end = MIN(j->stale, j->older);
+	uint64_t at;
+
+	note_abandoned(j);
+	j->erased = MAX(j->erased, lap_before_head(j));
+	if (j->failed != 0 || j->erased >= end)
+		return (struct journal_range){};
+	at = ((uint64_t)j->erased + j->ring_bytes) % j->ring_bytes;
+	most = MIN(most, j->ring_bytes - at);
+	return (struct journal_range){ RING_START + at, MIN(most, (uint64_t)(end - j->erased)) };
+}
+
+void journal_note_erased(struct journal *j, uint64_t bytes)
+{
+	j->erased += (int64_t)bytes;
+}
+
+int journal_sync_erased(struct journal *j, struct journal_range *unused)
+{
+	const int rc = j->failed != 0 ? j->failed : write_slot(j, &j->tail);
+
+	*unused = (struct journal_range){ RING_START, journal_empty(j) ? j->ring_bytes : 0 };
+	return rc;
 }
 
 /* ---- writing an epoch ---- */
@@ -333,6 +393,7 @@ int journal_begin(struct journal *j, uint64_t epoch, bool flushed)
 		return j->failed;
 	if (epoch <= j->head.epoch)
 		return -EINVAL;
+	note_abandoned(j);
 	j->frame = (struct frame){
 		.epoch = htole64(epoch),
 		.flags = htole64(flushed ? FLUSHED : 0),

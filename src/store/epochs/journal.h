@@ -97,6 +97,19 @@ int journal_forget(struct journal *j, uint64_t epoch);
  * The journal is empty (else -EBUSY). */
 int journal_restart(struct journal *j, uint64_t epoch);
 
+/* ---- erasing what was released ---- */
+
+/* What was released before the previous call becomes stale.  It may write a slot. */
+[[nodiscard]] int journal_age(struct journal *j);
+struct journal_range {
+	uint64_t at, bytes; /* in the file */
+};
+/* The oldest stale bytes, up to `most`; none: all are erased.  After the open that is the whole ring. */
+[[nodiscard]] struct journal_range journal_stale(struct journal *j, uint64_t most);
+void journal_note_erased(struct journal *j, uint64_t bytes);
+/* Makes the erasing durable.  *unused is the ring if the journal is empty. */
+[[nodiscard]] int journal_sync_erased(struct journal *j, struct journal_range *unused);
+
 /* As it was found or set; NULL: version 0.4.0 wrote the last slot. */
 const struct journal_label *journal_label(const struct journal *j);
 void journal_set_label(struct journal *j, const struct journal_label *l);

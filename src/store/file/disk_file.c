@@ -287,9 +287,8 @@ int disk_file_grow(struct disk_file *f, uint64_t bytes)
 int disk_file_spill(struct disk_file *f, int dir, const char *name)
 {
 	*f = (struct disk_file){ .fd = -1 };
-	f->fd = openat(dir, name, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_DSYNC,
-		       0600);
-	return f->fd < 0 ? -errno : 0;
+	f->fd = openat(dir, name, O_RDWR | O_CREAT | O_CLOEXEC | O_DSYNC, 0600);
+	return f->fd < 0 ? -errno : disk_file_measure(f);
 }
 
 /* Between two open descriptors dup3() cannot fail. */

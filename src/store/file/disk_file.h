@@ -50,7 +50,7 @@ uint64_t disk_file_hole(const struct disk_file *f, uint64_t at, uint64_t bytes);
 int disk_file_make(struct disk_file *f, int dir, const char *name, uint64_t bytes);
 /* Zeroes behind its end, where it is shorter than this. */
 int disk_file_grow(struct disk_file *f, uint64_t bytes);
-/* One that outlives nothing, empty, and grows as it is written.  A write returns when
+/* One whose content outlives nothing, and that grows as it is written.  A write returns when
  * it is on the disk: its errors are told at once, not to nobody. */
 int disk_file_spill(struct disk_file *f, int dir, const char *name);
 /* *fd becomes a duplicate of `by`, and keeps its number, which other threads may be using.  Either

@@ -147,6 +147,10 @@ static int run(struct link *l)
 	l->number = ++links;
 	pthread_rwlock_unlock(&l->store->epochs.lock);
 	f.number &= ~STORE_PEER_ALL;
+	if (l->store->config.exposed)
+		return link_fail(l, 0,
+				 "a disk is encrypted, and state_dir, which would get its writes, is "
+				 "not: move state_dir, or set unencrypted_state = allow");
 	if (f.type == STORE_FRAME_SEND)
 		return link_send(l, f.number);
 	if (f.type != STORE_FRAME_TAKE)

@@ -260,6 +260,11 @@ int undo_end(struct undo *u)
 	return forget_log(u);
 }
 
+void undo_note_cut(struct undo *u)
+{
+	u->config.file_bytes = UNDO_BLOCK;
+}
+
 /* ---- writing ---- */
 
 static int put(struct undo *u, uint64_t at, const void *data, size_t bytes)

@@ -78,5 +78,7 @@ struct undo_copy {
 [[nodiscard]] int undo_write_back(struct undo *u, bool data, run_fn *write, void *ctx);
 /* Durably.  Nothing without a log. */
 [[nodiscard]] int undo_end(struct undo *u);
+/* There is no log, and the file has become one block long. */
+void undo_note_cut(struct undo *u);
 
 #endif

@@ -20,6 +20,7 @@
 #include "store.h"
 #include "store_bell.h"
 #include "store_control.h"
+#include "store_erase.h"
 #include "store_lend.h"
 #include "store_limits.h"
 #include "store_link.h"
@@ -149,6 +150,8 @@ static int on_config(const char *key, const char *value)
 		return config_size(key, value, 0, &config.verify_rate);
 	if (strcmp(key, "stale") == 0)
 		return config_bool(value, &config.stale);
+	if (strcmp(key, "exposed") == 0)
+		return config_bool(value, &config.exposed);
 	if (strcmp(key, "create") == 0)
 		return config_bool(value, &config.create);
 	if (strcmp(key, "paused_writer") == 0)
@@ -220,6 +223,8 @@ static int on_after_fork(void)
 	if (give_up_rights() < 0)
 		return -1;
 	rc = store_start(store);
+	if (rc == 0)
+		rc = store_erase_start(store);
 	if (rc == 0)
 		rc = store_serve(store, control_fd, store_control_run);
 	if (rc == 0 && link_fd >= 0)
@@ -445,6 +450,7 @@ static struct nbdkit_plugin plugin = {
 		       "spill=SIZE        disk space for further held writes (default: 512M)\n"
 		       "durable=memory    the guest's flushes do not wait for a disk\n"
 		       "formers=N         keep dirty bitmaps for N previous replicas\n"
+		       "exposed=yes       state is less protected than a disk: refuse links\n"
 		       "create=yes        create missing files, for the initial sync\n"
 		       "paused_writer=yes a QEMU that has migrated away may have the files open\n"
 		       "verify=SECONDS    between two verifications (default: 0, none)\n"

@@ -13,6 +13,7 @@
 #include "disk_wait.h"
 #include "line_buffer.h"
 #include "store_bell.h"
+#include "store_erase.h"
 #include "store_faults.h"
 #include "store_last.h"
 #include "store_lend.h"
@@ -166,6 +167,14 @@ static void verify(struct store *s, char *answer)
 		error(answer, rc, why);
 }
 
+static int rest(struct store *s)
+{
+	const int rc = store_rest(s);
+
+	store_erase_now(s);
+	return rc;
+}
+
 static void prove(struct store *s, char *answer)
 {
 	char why[STORE_FAULT_TEXT_BYTES];
@@ -267,7 +276,7 @@ void store_control_answer(struct store *s, const char *line,
 	else if (number_after(line, "lost", &n))
 		store_inherit_unreported(s, n);
 	else if (strcmp(line, "rest") == 0)
-		rc = store_rest(s);
+		rc = rest(s);
 	else if (strcmp(line, "hold") == 0)
 		rc = store_hold(s);
 	else if (strcmp(line, "through") == 0)

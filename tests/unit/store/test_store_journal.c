@@ -496,6 +496,46 @@ static void a_map_is_void_after_regions_of_another_size(void **state)
 	changes_close(c);
 }
 
+static void erase_stale(struct journal *j)
+{
+	for (struct journal_range r; (r = journal_stale(j, 3 * JOURNAL_BLOCK)).bytes > 0;) {
+		assert_int_equal(store_file_zero(&as_file, r.at, r.bytes, true), 0);
+		journal_note_erased(j, r.bytes);
+	}
+}
+
+static bool file_has_epoch(uint64_t n)
+{
+	static uint8_t all[JOURNAL_BYTES_MIN];
+	uint8_t data[100];
+
+	memset(data, (int)n, sizeof(data));
+	assert_int_equal(store_file_read(&as_file, 0, all, sizeof(all)), 0);
+	return memmem(all, sizeof(all), data, sizeof(data)) != NULL;
+}
+
+static void only_released_epochs_are_erased(void **)
+{
+	struct journal *j = reopen(NULL);
+
+	for (uint64_t n = 1; n < 60; n++) {
+		assert_int_equal(epoch(j, n, 1000 + n * 977 % 20000), 0);
+		assert_int_equal(journal_sync(j), 0);
+		assert_int_equal(journal_walk(j, n - 1, NULL, NULL), 0);
+		assert_int_equal(journal_release(j), 0);
+		if (n % 5 == 0)
+			j = reopen(j);
+		assert_int_equal(journal_age(j), 0);
+		assert_int_equal(journal_age(j), 0);
+		erase_stale(j);
+		assert_false(n > 1 && file_has_epoch(n - 1));
+		if (n % 3 == 0)
+			j = reopen(j);
+		assert_int_equal(journal_epoch(j), n);
+	}
+	journal_close(j);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -510,6 +550,7 @@ int main(void)
 		TEST(an_epoch_larger_than_the_ring_is_refused),
 		TEST(an_empty_ring_grows_with_its_file),
 		TEST(a_record_of_an_unknown_kind_is_refused),
+		TEST(only_released_epochs_are_erased),
 		TEST(a_slot_may_be_torn_but_not_both),
 		TEST(a_journal_that_was_never_finished_is_new),
 		TEST(an_empty_map_is_a_disk_that_was_never_copied),
