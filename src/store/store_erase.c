@@ -155,7 +155,8 @@ static void run_eraser(void *ctx)
 		if (rc < 0 && rc != reported)
 			report(s, strerror((int)-rc));
 		reported = rc;
-	} while (worker_rest(&s->erasing.worker, rc < 0 || rc == NOTHING_LEFT ? ROUND_MS : PAUSE_MS));
+	} while (worker_rest(&s->erasing.worker,
+			     rc < 0 || rc == NOTHING_LEFT ? ROUND_MS : PAUSE_MS));
 }
 
 int store_erase_start(struct store *s)

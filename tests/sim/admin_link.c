@@ -277,8 +277,9 @@ static bool copy_region(void)
 		todo_take(todo[d], offset, REGION);
 		for (unsigned int i = (unsigned int)(offset / SECTOR);
 		     i < (offset + REGION) / SECTOR; i++)
-			if (!goes_on(undo_write(b->disks.undo, sector_run(&piece, d, i, from->at[i]),
-						overwrite, b->disks.backing)))
+			if (!goes_on(undo_write(b->disks.undo,
+						sector_run(&piece, d, i, from->at[i]), overwrite,
+						b->disks.backing)))
 				return false;
 		return chance(50) || write_queued(b);
 	}

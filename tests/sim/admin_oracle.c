@@ -153,7 +153,8 @@ void oracle_overwrites(const struct node *source, const struct node *target, boo
 {
 	FOR_DISKS(d)
 		FOR_SECTORS(i) {
-			uint32_t v = stands_in ? target->older[d].at[i] : target->open[d]->now.at[i];
+			uint32_t v = stands_in ? target->older[d].at[i] :
+						 target->open[d]->now.at[i];
 			uint32_t by = source->open[d]->now.at[i];
 
 			if (v == 0 || descends(by, v))

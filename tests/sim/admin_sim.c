@@ -83,7 +83,8 @@ WRAP(int, guard_accept, struct guard *g, bool claim, uint64_t named_ms)
 	return __real_guard_accept(g, claim, world.broken == NO_NAMING ? 0 : named_ms);
 }
 
-WRAP(int, undo_begin, struct undo *u, const struct undo_copy *copy, const struct disk_summary *older)
+WRAP(int, undo_begin, struct undo *u, const struct undo_copy *copy,
+     const struct disk_summary *older)
 {
 	return __real_undo_begin(u, copy, world.broken == NO_UNDO ? NULL : older);
 }

@@ -130,7 +130,7 @@ struct node {
 	struct slot slot[DISKS];
 	unsigned int naming; /* the last one that its disks descend from */
 	bool claimed;
-	struct node *partner; /* has writes that a rollback has taken from this one, or NULL */
+	struct node *partner;	   /* has writes that a rollback has taken from this one, or NULL */
 	struct image older[DISKS]; /* before the copy that has torn the disks */
 	bool owes_older;	   /* they were the guest's, and no hand has touched them since */
 };

@@ -202,8 +202,9 @@ static int read_back(struct writing *w)
 	if (rc == 0)
 		rc = archive_check_present(w->work.path, w->cfg->name, why, sizeof(why));
 	if (rc < 0)
-		set_err(ERR(w), rc, "%s does not read back as it was written: check its storage (%s)",
-			w->to, why);
+		set_err(ERR(w), rc,
+			"%s does not read back as it was written: check its storage (%s)", w->to,
+			why);
 	return rc;
 }
 

@@ -419,9 +419,10 @@ uint64_t hashes_check_data(struct hashes *h, const struct hash_row *row, const u
 		for (size_t i = 0; i < units; i++) {
 			const uint64_t at = (first + i) * h->unit_bytes;
 
-			found[i] = data == nullptr ?
-					   0 :
-					   hash_of(data + at, min_u64(h->unit_bytes, row->bytes - at));
+			found[i] =
+				data == nullptr ?
+					0 :
+					hash_of(data + at, min_u64(h->unit_bytes, row->bytes - at));
 		}
 		hashes_check(h, &slice, found, expected);
 		for (size_t i = 0; i < units; i++)

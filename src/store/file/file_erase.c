@@ -11,7 +11,8 @@
 /* lseek(2): ENXIO means that no data follow, and a file ends with a hole. */
 int64_t file_erase(int fd, uint64_t at, uint64_t bytes)
 {
-	static uint8_t zeroes[256 << 10]; /* not const, which would put it into the program's file */
+	static uint8_t
+		zeroes[256 << 10]; /* not const, which would put it into the program's file */
 	const uint64_t end = at + bytes;
 	int64_t written = 0;
 

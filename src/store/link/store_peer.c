@@ -21,8 +21,8 @@ struct letter {
 struct store_peer {
 	struct worker worker;
 	pthread_cond_t replied;
-	struct letter request, reply; /* the newest that came; under worker.lock */
-	struct letter serving;	      /* the thread's */
+	struct letter request, reply;	      /* the newest that came; under worker.lock */
+	struct letter serving;		      /* the thread's */
 	uint8_t reply_frame[STORE_FRAME_MAX]; /* the thread's too */
 	pthread_mutex_t asking;		      /* from a request to its reply; for the rest */
 	uint64_t asked;

@@ -299,9 +299,9 @@ static int commit(struct undo *u)
 	h.data_sum = htole64(XXH3_64bits_digest(u->sum));
 	disk_summary_put_for(h.older, &u->older, true);
 	for (size_t i = 0; i < u->entries; i++)
-		h.entry[i] = (struct entry){ htole32(u->entry[i].disk), htole32(u->entry[i].is_zero),
-					     htole64(u->entry[i].offset),
-					     htole64(u->entry[i].bytes) };
+		h.entry[i] =
+			(struct entry){ htole32(u->entry[i].disk), htole32(u->entry[i].is_zero),
+					htole64(u->entry[i].offset), htole64(u->entry[i].bytes) };
 	h.chain = htole64(chain_of(&h, u->end.chain));
 	rc = put(u, u->end.at, &h, sizeof(h));
 	if (rc == 0)

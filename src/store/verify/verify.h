@@ -23,7 +23,7 @@
 /* ---- life ---- */
 /* The disks are open, and the process is not confined yet.  0 or -errno with a line. */
 int verify_open(struct store *s, char *err, size_t err_bytes);
-int verify_start(struct store *s);  /* the threads; 0 or -errno */
+int verify_start(struct store *s); /* the threads; 0 or -errno */
 /* No link runs.  Both are allowed without verify_open(). */
 void verify_stop(struct store *s);
 void verify_close(struct store *s); /* after verify_stop() */
@@ -40,8 +40,8 @@ int verify_note_named(struct store *s);
 /* The backup has other data than the guest has read.  Durable; 0 or -errno. */
 [[nodiscard]] int verify_note_difference(struct store *s, struct place_range r);
 /* The primary cannot read these bytes of its disk.  True: `buf` has the backup's. */
-[[nodiscard]] bool verify_read_backup(struct store *s, unsigned int disk, uint64_t offset, void *buf,
-				      size_t bytes);
+[[nodiscard]] bool verify_read_backup(struct store *s, unsigned int disk, uint64_t offset,
+				      void *buf, size_t bytes);
 /* ---- from any thread, with any locks ---- */
 /* The two nodes differ in this range.  It is saved within a second. */
 void verify_dispute(struct store *s, struct place_range r);

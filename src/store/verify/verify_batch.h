@@ -39,8 +39,8 @@ struct verify_batch {
 
 enum evidence {
 	EVIDENCE_SAYS_NOTHING,
-	EVIDENCE_SAYS_MEND,	 /* the primary's unit, from the backup */
-	EVIDENCE_SAYS_NEITHER,	 /* both are damaged */
+	EVIDENCE_SAYS_MEND,	  /* the primary's unit, from the backup */
+	EVIDENCE_SAYS_NEITHER,	  /* both are damaged */
 	EVIDENCE_SAYS_BOTH_ALIKE, /* a resync has copied the damage */
 };
 /* What the primary's hash, `expected`, says of a unit's digests.  It equals `ours` if there is none. */

@@ -109,7 +109,8 @@ static bool reads_back(const struct verify_worker *w, const struct unit *u)
 	const struct verify_reader reader = { .buffer = w->reader.buffer };
 	const uint8_t *data;
 
-	return verify_read(&reader, &w->store->verifier->disk[u->disk], u->at, u->bytes, &data) == 0 &&
+	return verify_read(&reader, &w->store->verifier->disk[u->disk], u->at, u->bytes, &data) ==
+		       0 &&
 	       memcmp(data, u->data, u->bytes) == 0;
 }
 

@@ -104,7 +104,7 @@ struct verifier {
 	uint64_t next;	     /* the position of the next batch */
 	uint64_t open;	     /* bytes that they have found to differ */
 	uint64_t sending_link, sending_epoch;
-	struct verify_places first; /* known to be bad: compared before the next batch */
+	struct verify_places first;	    /* known to be bad: compared before the next batch */
 	uint64_t mended_here, mended_there; /* bytes, by evidence, since the store started */
 	bool copied_all;
 	bool resized; /* while a pass ran */

@@ -84,8 +84,7 @@ static int digest_piece(const struct verify_reader *r, const struct verify_disk 
 
 		if (one_by_one)
 			rc = verify_read(r, d, at + i, n, &data);
-		*digest++ = rc != 0 ? VERIFY_UNREADABLE :
-				      hash_of(one_by_one ? data : data + i, n);
+		*digest++ = rc != 0 ? VERIFY_UNREADABLE : hash_of(one_by_one ? data : data + i, n);
 	}
 	return rc == -ECANCELED ? rc : 0;
 }

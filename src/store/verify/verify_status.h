@@ -29,8 +29,8 @@ struct verify_status {
 	uint64_t done_bytes, total_bytes;
 	uint64_t differed_bytes, unreadable_bytes; /* of the running pass, or else the last one */
 	uint64_t unrepaired_bytes;
-	uint64_t repaired_bytes;       /* by all passes */
-	uint64_t completed_at, due_at; /* seconds since 1970; 0: never */
+	uint64_t repaired_bytes;			/* by all passes */
+	uint64_t completed_at, due_at;			/* seconds since 1970; 0: never */
 	uint64_t mended_here_bytes, mended_there_bytes; /* without an order, by this store */
 	bool named; /* the primary's disks, as the source: a pass will repair what is disputed */
 	struct verify_places disputed, unread; /* verify_state.h */

@@ -57,8 +57,8 @@ static int mend_first_unit(const struct verify_worker *w, struct place_range *r)
 
 	r->to = min_u64(r->to, (r->from / HASH_UNIT_MAX + 1) * HASH_UNIT_MAX);
 	rc = read_first_piece(w, r);
-	if (rc != 0 && verify_mend(w, block_place_disk(r->from), block_place_offset(r->from), false,
-				   &unused))
+	if (rc != 0 &&
+	    verify_mend(w, block_place_disk(r->from), block_place_offset(r->from), false, &unused))
 		return 0;
 	return rc;
 }
@@ -85,5 +85,6 @@ void verify_reread(struct verify_worker *w)
 	places_remove(&v->state.unread, r);
 	v->reread_ns = now;
 	if (rate != 0)
-		v->reread_ns += min_u64(r.to - r.from, w->reader.piece_bytes) * 1000 * NS_PER_MS / rate;
+		v->reread_ns +=
+			min_u64(r.to - r.from, w->reader.piece_bytes) * 1000 * NS_PER_MS / rate;
 }

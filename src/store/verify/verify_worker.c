@@ -425,7 +425,8 @@ static bool begin_early_batch(struct verify_worker *w, struct place_range r)
 	const struct verifier *v = w->store->verifier;
 	const unsigned int disk = block_place_disk(r.from);
 	const uint64_t at = block_place_offset(r.from) / UNIT * UNIT;
-	const uint64_t end = (block_place_offset(r.from) + (r.to - r.from) + UNIT - 1) / UNIT * UNIT;
+	const uint64_t end =
+		(block_place_offset(r.from) + (r.to - r.from) + UNIT - 1) / UNIT * UNIT;
 
 	if (at >= w->store->disk[disk].bytes || end - at > BATCH_BYTES_MAX)
 		return false;

@@ -26,7 +26,7 @@ enum peer_op {
 	PEER_NEW_ZEROES, /* `number` of them */
 	PEER_NEW_END,	 /* the first `number` bytes have the digest `at` */
 	PEER_NEW_PROBE,	 /* the sector at this offset has the digest `number` */
-	PEER_READ, /* with STORE_PEER_PLACES: the reply has `number` bytes from this offset */
+	PEER_READ,	 /* with STORE_PEER_PLACES: the reply has `number` bytes from this offset */
 	PEER_OPS,
 };
 

@@ -13,7 +13,11 @@
 enum { A = 1, B = 2, C = 4 };
 
 #define ALONE(generation, node) (struct claim){ generation, TICKET_ALONE, node, 0 }
-#define PAIR(generation) (struct claim){ generation, TICKET_PROTECTED, B, A }
+#define PAIR(generation)                           \
+	(struct claim)                             \
+	{                                          \
+		generation, TICKET_PROTECTED, B, A \
+	}
 #define ENDED(generation) (struct claim){ generation, TICKET_NONE, 0, 0 }
 #define CONFIG f.config[CONFIG_RUNNING]
 #define OF_B f.node_ticket[1]
@@ -33,7 +37,10 @@ static void begin()
 		.call = { .vm = "vm", .resource = "vm", .self = A, .by_pacemaker = true },
 		.names = &names,
 		.pool = &pool,
-		.status = { .peer = B, .state = BACKUP_EMPTY, .has_disks = true, .ticket = PAIR(2) },
+		.status = { .peer = B,
+			    .state = BACKUP_EMPTY,
+			    .has_disks = true,
+			    .ticket = PAIR(2) },
 		.config[CONFIG_RUNNING].nodes = A | B,
 		.nodes = { [NODES_REPORTING] = A | B,
 			   [NODES_MEMBER] = A | B,
@@ -75,7 +82,8 @@ static bool says(const char *text, const char *word)
 static void older_disks_wait_for_an_order_if_the_holder_was_reinstalled(void **)
 {
 	DEFERS("was reinstalled", f.status.disks_boot = BOOTS);
-	DEFERS("was reinstalled", f.status.disks_boot = BOOTS_ONLY_HERE, f.status.disks_are_new = true);
+	DEFERS("was reinstalled", f.status.disks_boot = BOOTS_ONLY_HERE,
+	       f.status.disks_are_new = true);
 	DEFERS("", f.status.disks_boot = BOOTS_ONLY_HERE);
 	DEFERS("", f.status.disks_boot = BOOTS_NOT, f.status.disks_are_new = true);
 	DEFERS("", f.status.state = BACKUP_STANDBY);
@@ -132,6 +140,35 @@ static void disks_that_outdo_the_peers_boot_unless_a_third_node_had_part(void **
 	BOOT(YES, cluster = ENDED(3), OF_C = PAIR(2), f.nodes[NODES_MEMBER] = A | B);
 }
 
+static void silent_peer()
+{
+	begin();
+	cluster = ALONE(2, A);
+	f.status.ticket = cluster;
+	f.nodes[NODES_REPORTING] = A;
+}
+
+static int answer_in(struct transition plan)
+{
+	struct turn *t = turn();
+
+	t->m.plan = plan;
+	return ra_may_boot(t).answer;
+}
+
+#define IN_PLAN(verdict, stopped, ...)                                                         \
+	AFTER(silent_peer, answer_in((struct transition){ __VA_ARGS__ }) == VERDICT_##verdict, \
+	      f.nodes[NODES_STOPPED] = stopped)
+
+static void a_boot_waits_for_an_instance_that_will_report(void **)
+{
+	IN_PLAN(YES, 0, .active = A);
+	IN_PLAN(WAIT, 0, .starts = B);
+	IN_PLAN(WAIT, 0, .active = B, .stops = B);
+	IN_PLAN(WAIT, B, .active = B);
+	IN_PLAN(YES, B, .active = B, .stops = B);
+}
+
 static void reinstalled_holder()
 {
 	begin();
@@ -139,12 +176,14 @@ static void reinstalled_holder()
 	f.status.ticket = ENDED(0);
 }
 
-#define LACKS(word, ...) AFTER(reinstalled_holder, says(ra_why_lacks_state(turn()), word), __VA_ARGS__)
+#define LACKS(word, ...) \
+	AFTER(reinstalled_holder, says(ra_why_lacks_state(turn()), word), __VA_ARGS__)
 
 static void a_reinstalled_holder_says_how_to_boot(void **)
 {
 	LACKS("has lost its state", f.status.disks_boot = BOOTS);
-	LACKS("has lost its state", f.status.disks_boot = BOOTS_ONLY_HERE, f.status.disks_are_new = true);
+	LACKS("has lost its state", f.status.disks_boot = BOOTS_ONLY_HERE,
+	      f.status.disks_are_new = true);
 	LACKS("", f.status.disks_boot = BOOTS_ONLY_HERE);
 	LACKS("", f.status.disks_boot = BOOTS_NOT);
 	LACKS("", f.status.state = BACKUP_SYNCING);
@@ -221,6 +260,7 @@ int main()
 		cmocka_unit_test(older_disks_wait_for_an_order_if_the_holder_was_reinstalled),
 		cmocka_unit_test(a_later_backup_is_tried_first),
 		cmocka_unit_test(disks_that_outdo_the_peers_boot_unless_a_third_node_had_part),
+		cmocka_unit_test(a_boot_waits_for_an_instance_that_will_report),
 		cmocka_unit_test(a_reinstalled_holder_says_how_to_boot),
 		cmocka_unit_test(only_a_peer_that_can_tell_ends_the_wait),
 		cmocka_unit_test(a_meeting_needs_a_ticket_or_a_link),

@@ -79,6 +79,22 @@ TEST(a_replica_has_no_score_while_the_primary_may_serve_unseen)
 	assert_int_equal(ra_score(&t), SCORE_STANDBY);
 }
 
+TEST(a_primary_without_its_storage_gives_way_to_a_replica)
+{
+	int usual;
+
+	f.status.state = GUEST_WAITING;
+	f.nodes[NODES_WITH_REPLICA] = B;
+	usual = ra_score(&t);
+	f.status.storage_proof = STORAGE_LACKING;
+	assert_true(ra_score(&t) < usual);
+	f.nodes[NODES_WITH_REPLICA] = 0;
+	assert_int_equal(ra_score(&t), usual);
+	f.nodes[NODES_WITH_REPLICA] = B;
+	f.status.ticket_leads = true;
+	assert_int_equal(ra_score(&t), usual);
+}
+
 TEST(only_a_lost_score_is_refreshed)
 {
 	f.score = t.r.told.score = SCORE_STANDBY;
@@ -240,6 +256,7 @@ int main(void)
 		cmocka_unit_test_setup(a_boot_needs_the_witnesses_and_no_unseen_guest, begin),
 		cmocka_unit_test_setup(a_replica_has_no_score_while_the_primary_may_serve_unseen,
 				       begin),
+		cmocka_unit_test_setup(a_primary_without_its_storage_gives_way_to_a_replica, begin),
 		cmocka_unit_test_setup(only_a_lost_score_is_refreshed, begin),
 		cmocka_unit_test_setup(the_stored_ticket_tells_the_most_that_a_node_can_hold,
 				       begin),

@@ -579,6 +579,23 @@ static void a_guest_is_hot_if_it_rewrites_over_a_fifth(void **state)
 	}
 }
 
+static uint64_t admitted(uint64_t fresh, uint64_t sent_pages, uint64_t due_ns)
+{
+	struct precopy c = connected();
+
+	c.throttle.carry_ns = 0;
+	return precopy_admit(&c, &(struct precopy_backlog){ .fresh = fresh },
+			     (struct precopy_sent){ sent_pages, 0 }, due_ns, NOW)
+		.limit;
+}
+
+static void reads_get_a_window_and_a_share_of_a_full_link(void **)
+{
+	assert_int_equal(admitted(0, 0, NOW + 1), 2 * PRECOPY_AIM_PAGES * REMUS_PAGE_SIZE);
+	assert_true(admitted(0, 0, NOW) <= PRECOPY_AIM_PAGES / 2 * REMUS_PAGE_SIZE);
+	assert_true(admitted(1 << 20, 1000, NOW + 1) > admitted(1 << 20, 0, NOW + 1));
+}
+
 #define MODEL(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
 int main(void)
@@ -593,6 +610,7 @@ int main(void)
 		cmocka_unit_test(tolerance_falls_fast_only_after_a_small_pause),
 		cmocka_unit_test(looks_rest_while_they_spare_the_pause_little),
 		cmocka_unit_test(a_guest_is_hot_if_it_rewrites_over_a_fifth),
+		cmocka_unit_test(reads_get_a_window_and_a_share_of_a_full_link),
 		MODEL(a_quiet_guest_is_left_alone),
 		MODEL(scattered_pages_go_before_the_pause),
 		MODEL(pages_that_are_always_written_are_seldom_sent_twice),

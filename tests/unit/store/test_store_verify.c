@@ -26,8 +26,8 @@
 #define BAD_SECTOR "a sector that cannot be read"
 
 constexpr uint64_t PLACE = 25 * UNIT; /* a unit with data, between the samples */
-constexpr uint64_t CURRENT =
-	STORE_PEER_CHECKS | STORE_PEER_CHANGES | STORE_PEER_STREAMS | STORE_PEER_PLACES;
+constexpr uint64_t CURRENT = STORE_PEER_CHECKS | STORE_PEER_CHANGES | STORE_PEER_STREAMS |
+			     STORE_PEER_PLACES;
 constexpr uint64_t WITHOUT_PLACES = CURRENT & ~STORE_PEER_PLACES; /* version 0.5.0 */
 
 static const uint64_t disk_bytes[DISKS] = { 1200 * MB, DATA_BYTES + 1536 };

@@ -266,17 +266,27 @@ static void messages_of_any_bytes(void **state)
 	cut_and_flip(frame, verify_put_digests(frame, &ours, 100));
 	assert_memory_equal(&theirs, &ours, sizeof(ours));
 	cut_and_flip(frame, verify_put_state(frame, &v, 3));
-	cut_and_flip(frame,
-		     verify_put_places(frame, &(struct verify_places){ { { 512, UNIT } } },
-				       PLACES_UNREAD));
+	cut_and_flip(frame, verify_put_places(frame, &(struct verify_places){ { { 512, UNIT } } },
+					      PLACES_UNREAD));
 }
 
 static void the_status_word(void **state)
 {
-	static struct verify_status s = {
-		VERIFY_PHASE_WAITING, VERIFY_OLD_PEER, UINT64_MAX, 2, 3, 4, 5, 6, 7, 8, 9, 10, true,
-		{}, {}
-	};
+	static struct verify_status s = { VERIFY_PHASE_WAITING,
+					  VERIFY_OLD_PEER,
+					  UINT64_MAX,
+					  2,
+					  3,
+					  4,
+					  5,
+					  6,
+					  7,
+					  8,
+					  9,
+					  10,
+					  true,
+					  {},
+					  {} };
 	char text[VERIFY_STATUS_TEXT_MAX];
 	struct verify_status got;
 
