@@ -236,16 +236,21 @@ static int begin_round(struct arbiter *a, enum ticket_purpose purpose, const cha
 
 /* The ticket names somebody, and the cold boot may take it from him; from the
  * backup, where this node itself was the primary before it lost its guest. */
+static bool could_take_away(struct arbiter *a, const struct ticket *value)
+{
+	struct ticket_request boot = arbiter_round(a, &a->request, TICKET_FOR_BOOT);
+
+	return a->asked == TICKET_FOR_BOOT && a->request.move == ARBITER_COLD_BOOT && !a->fenced &&
+	       value->state != TICKET_NONE &&
+	       ticket_request_may_boot(&boot, value, a->self, NULL, 0) == 0;
+}
+
 static bool take_away(struct arbiter *a, const struct ticket *value)
 {
 	const char *whom = strcmp(value->holder, a->self) == 0 ? value->backup
 							       : value->holder;
-	struct ticket_request boot = arbiter_round(a, &a->request, TICKET_FOR_BOOT);
 
-	if (ticket_request_may_boot(&boot, value, a->self, NULL, 0) < 0)
-		return false;
-	return a->request.move == ARBITER_COLD_BOOT && !a->fenced &&
-	       a->request.peer_is_dead && value->state != TICKET_NONE &&
+	return a->request.peer_is_dead && could_take_away(a, value) &&
 	       begin_round(a, TICKET_FOR_FENCE, whom) == 0;
 }
 
@@ -314,10 +319,12 @@ static void finish_refused(void *ctx, int rc, const char *why)
 
 static void refused(struct arbiter *a, const struct ticket_outcome *o)
 {
-	if ((o->rc == -EPERM || o->by_minority) && a->asked == TICKET_FOR_BOOT &&
-	    take_away(a, &o->value))
+	if ((o->rc == -EPERM || o->by_minority) && take_away(a, &o->value))
 		return;
 	a->refusal = *o;
+	if (o->rc == -EPERM && !a->request.peer_is_dead && could_take_away(a, &o->value))
+		snprintf(a->refusal.why, sizeof(a->refusal.why),
+			 "%.800s; if the guest runs on no node, add --peer-is-dead", o->why);
 	if (o->rc == -ETIMEDOUT && ticket_proposer_census(a->proposer).lost)
 		snprintf(a->refusal.why, sizeof(a->refusal.why),
 			 "%.800s; the witnesses have lost the ticket: see 'remusctl status %s'",

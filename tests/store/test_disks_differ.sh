@@ -65,3 +65,10 @@ eventually "a is named" ctl a source vm1 --config-dir "$dir/a"
 eventually "the guest boots on a" ctl a start vm1 --peer-is-dead
 protects a
 is_good a && is_good b || fail "$step: the good data are not on both nodes"
+
+begin "both hosts lose their power, and a refused boot names the next step"
+crash b
+crash a
+idle a b
+refuses "add --peer-is-dead" a start
+eventually "the guest boots on a" ctl a start vm1 --peer-is-dead

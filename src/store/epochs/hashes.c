@@ -410,7 +410,7 @@ void hashes_check(struct hashes *h, const struct hash_row *row, const uint64_t *
 
 uint64_t hashes_check_data(struct hashes *h, const struct hash_row *row, const uint8_t *data)
 {
-	uint64_t found[ROW_UNITS], expected[ROW_UNITS];
+	uint64_t found[ROW_UNITS] = {}, expected[ROW_UNITS];
 
 	for (size_t first = 0; h != nullptr && first * h->unit_bytes < row->bytes;) {
 		const struct hash_row slice = slice_of(h, row, first);

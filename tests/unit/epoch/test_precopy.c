@@ -591,7 +591,8 @@ static uint64_t admitted(uint64_t fresh, uint64_t sent_pages, uint64_t due_ns)
 
 static void reads_get_a_window_and_a_share_of_a_full_link(void **)
 {
-	assert_int_equal(admitted(0, 0, NOW + 1), 2 * PRECOPY_AIM_PAGES * REMUS_PAGE_SIZE);
+	assert_int_equal(admitted(0, 0, NOW + 1),
+			 UINT64_C(2) * PRECOPY_AIM_PAGES * REMUS_PAGE_SIZE);
 	assert_true(admitted(0, 0, NOW) <= PRECOPY_AIM_PAGES / 2 * REMUS_PAGE_SIZE);
 	assert_true(admitted(1 << 20, 1000, NOW + 1) > admitted(1 << 20, 0, NOW + 1));
 }
