@@ -10,7 +10,23 @@ from nodes import VM, Violation, wait_for
 FILES = (".conf", ".conf.next")
 
 
+def spare_foreign_data(w):
+    def is_intact():
+        return w.backup.file(w.plugged[0]).read_bytes() == w.foreign
+
+    begin = len(w.primary.log.read_text())
+    w.type(w.primary, "protect")
+    wait_for(lambda: not is_intact() or "nothing is copied" in w.primary.log.read_text()[begin:],
+             "foreign data are not reported")
+    if not is_intact():
+        raise Violation("foreign data are overwritten", w.backup.name)
+    w.foreign = None
+    w.type(w.primary, "source", must=True)
+
+
 def protect(w):
+    if w.foreign:
+        spare_foreign_data(w)
     w.type(w.primary, "protect", "--wait", "--timeout", "30", must=True)
     w.is_protected = True
 
@@ -128,6 +144,34 @@ def fail(w):
         w.note(f"{w.backup.name} has failed")
         wait_for(lambda: w.type(w.primary, "activate" if takes_over else "alone", "--peer-is-dead"),
                  "the guest does not go on")
+
+
+def rot(w):
+    """A drive changes a byte that the guest has not written since a verification."""
+    if not w.is_protected or not w.type(w.primary, "verify"):
+        return
+    host, path = w.rng.choice((w.primary, w.backup)), w.rng.choice(w.plugged)
+    at = w.rng.randrange(len(w.disks[path].data))
+    host.rot(path, at, bytes([w.disks[path].data[at] ^ 1]))
+    w.note(f"byte {at} of {path} rots on {host.name}")
+    w.type(w.primary, "verify", must=True)
+
+
+def renew(w):
+    """The VM is removed, and another one gets its name.  The old one's archives stay."""
+    if w.primary or not w.is_whole():
+        return
+    key = (w.hosts[0].etc / "key").read_bytes()
+    if not w.type(w.any_host(), "remove", changes=FILES):
+        return
+    for host in w.hosts:
+        if host.remusd:
+            wait_for(lambda h=host: h.remusd.poll() is not None, "remove leaves a remusd")
+        host.remusd = None
+        (host.etc / "key").touch(mode=0o600)
+        (host.etc / "key").write_bytes(key)
+    w.create()
+    start(w)
 
 
 def source(w):

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from nodes import PATIENCE_S, VM, Guest, Violation, wait_for
 
 DISK_BYTES = 256 << 10
+REPAIRED = 6  # the exit status of verify
 
 
 @dataclass(frozen=True)
@@ -44,7 +45,14 @@ class World:
         self.can_plug = not self.has_spare and rng.random() < 0.2  # QEMU; else a fake guest
         self.hosts = lab.hosts[:3 if self.has_spare else 2]
         self.disks = {}  # by path; also those that the VM no longer has
-        self.plugged = [self.new_disk([self.hosts[0]]) for _ in range(rng.choice((1, 1, 2, 3)))]
+        self.saved = []
+        self.printed = None  # by the last command, if that was asked for
+        self.create()
+
+    def create(self):
+        """A new VM, whatever has had its name before."""
+        self.plugged = [self.new_disk([self.hosts[0]])
+                        for _ in range(self.rng.choice((1, 1, 2, 3)))]
         self.planned = None  # the paths after the next boot; None: the same
         self.edited = None  # the node whose file is not applied
         self.primary = self.backup = None
@@ -52,8 +60,10 @@ class World:
         self.is_protected = False
         self.since_stop = []  # what `disks` has been while the guest is off
         self.is_restored = False  # since the last boot, and no node was away then
-        self.saved = []
-        self.printed = None  # by the last command, if that was asked for
+        self.foreign = None  # the data of somebody else, at the first disk's path on the backup
+        if not self.has_spare and self.rng.random() < 0.15:
+            self.foreign = self.rng.randbytes(DISK_BYTES)
+            self.hosts[1].file(self.plugged[0]).write_bytes(self.foreign)
         lines = [f"name = {VM}", "key_file = /etc/remus/key", "source = alpha", "nic = none",
                  "link_timeout = 60s", "shutdown_timeout = 0", "output_timeout = 0",
                  "interval = 1s"]
@@ -123,12 +133,12 @@ class World:
             self.printed, said = command.communicate(timeout=2 * PATIENCE_S)
         except subprocess.TimeoutExpired:
             raise Violation(f"{verb} hangs", "") from None
-        is_done = command.returncode == 0
+        is_done = command.returncode in (0, REPAIRED)
         self.typed[verb, is_done] += 1
         must = must and not (self.may_refuse and verb in ("snapshot", "restore"))
         self.note(f"{host.name}# {verb} {' '.join(map(str, words))} -> {command.returncode} "
                   + said.strip().replace("\n", " / "))
-        if command.returncode not in (0, 1, 2, 3) or (must and not is_done):
+        if command.returncode not in (0, 1, 2, 3, REPAIRED) or (must and not is_done):
             raise Violation(f"{verb} fails without a cause", said)
         after = self.still_files()
         allowed = tuple(map(str, changes)) if is_done or may_install else ()

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The hosts of the random test, their files, and the guest's way to its disks."""
+import fcntl
+import os
 import shutil
 import socket
 import struct
@@ -10,6 +12,7 @@ from pathlib import Path
 VM = "web"
 HOSTS = ("alpha", "beta", "gamma")
 PATIENCE_S = 60
+FIBMAP, BLOCK = 1, 4096  # linux/fs.h; the file systems that `hosts` makes
 
 
 class Violation(Exception):
@@ -55,6 +58,15 @@ class Host:
     def file(self, path):
         """One below /srv, as the machine sees it."""
         return self.lab.dir / self.name / "disk" / path.lstrip("/")
+
+    def rot(self, path, at, data):
+        """The drive changes them, below the file system.  A hole has no place there."""
+        with self.file(path).open("rb") as file, (self.etc.parent / "drive").open("r+b") as drive:
+            os.fsync(file)
+            block, = struct.unpack("i", fcntl.ioctl(file, FIBMAP, struct.pack("i", at // BLOCK)))
+            if block:
+                os.pwrite(drive.fileno(), data, block * BLOCK + at % BLOCK)
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
     def run_file(self, name):
         return Path(f"/proc/{self.pid}/root/run/remus") / name
