@@ -109,3 +109,10 @@ protects a
 same
 grep -q "cannot keep the blocks.*No space.*the resync goes on" "$dir/b.log" "$dir/b/run/vm1.store.log" ||
 	fail "$step: silently"
+
+begin "remove leaves the older disks, for their blocks go with the state directory"
+umount -l "$dir/b/state"
+tears
+crash b
+out=$(admin b remove vm1 --without a 2>&1) || fail "$step: $out"
+came_back

@@ -205,17 +205,35 @@ static int reply_summary(const struct removal *r)
 	return 0;
 }
 
-/* The blocks that a cut resync has replaced would go with the state directory. */
-static int bring_back_disks(const struct removal *r)
+/* A log that cannot be read counts as one. */
+static bool has_undo_log(const struct vm_config *c)
 {
-	const struct vm_config *c = r->cfg[0];
-	struct disk_summary unused;
+	struct disk_file file = { .fd = -1 };
+	struct undo_config log = { .file = { &disk_file_ops, &file } };
+	struct undo *u = NULL;
 	char path[PATH_MAX];
-	struct stat st;
-	int rc;
+	bool has;
 
 	snprintf(path, sizeof(path), "%s/%s.disks/undo", c->state_dir, c->name);
-	if (stat(path, &st) < 0 || (uint64_t)st.st_size <= UNDO_BLOCK)
+	file.fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (file.fd < 0)
+		return errno != ENOENT;
+	has = disk_file_measure(&file) < 0;
+	log.file_bytes = file.bytes;
+	has = has || undo_open(&u, &log) < 0 || undo_older(u) != NULL;
+	undo_close(u);
+	close(file.fd);
+	return has;
+}
+
+/* The blocks that a cut resync has replaced would go with the state directory.  Other disks are not
+ * opened: after an export libvirt has them. */
+static int bring_back_disks(const struct removal *r)
+{
+	struct disk_summary unused;
+	int rc;
+
+	if (!has_undo_log(r->cfg[0]))
 		return 0;
 	rc = summarize(r, &unused);
 	return rc == -ENOENT ? 0 : rc; /* the disks are gone */
