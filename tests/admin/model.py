@@ -47,7 +47,16 @@ class World:
         self.disks = {}  # by path; also those that the VM no longer has
         self.saved = []
         self.printed = None  # by the last command, if that was asked for
+        self.arbiter = self.found_witnesses() if rng.random() < 0.3 else []
         self.create()
+
+    def found_witnesses(self):
+        """One on each of the three hosts.  Returns their lines in the VM's configuration."""
+        lines = ["arbiter = witness", f"witness_key = {self.lab.witness_key}"]
+        for i, host in enumerate(self.lab.hosts):
+            host.found_witness(f"10.77.1.{i + 1}:7071")
+            lines.append(f"witness = {host.name} http://10.77.1.{i + 1}:7071")
+        return lines
 
     def create(self):
         """A new VM, whatever has had its name before."""
@@ -66,7 +75,7 @@ class World:
             self.hosts[1].file(self.plugged[0]).write_bytes(self.foreign)
         lines = [f"name = {VM}", "key_file = /etc/remus/key", "source = alpha", "nic = none",
                  "link_timeout = 60s", "shutdown_timeout = 0", "output_timeout = 0",
-                 "interval = 1s"]
+                 "interval = 1s", *self.arbiter]
         lines += [f"node = {h.name} 10.77.1.{i + 1}:7070" for i, h in enumerate(self.hosts)]
         lines += (["memory = 16M", "accel = tcg", "spare_ports = 4"] if self.can_plug else
                   ["driver = fake", "memory = 2M"])

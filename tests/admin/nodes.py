@@ -42,18 +42,38 @@ class Host:
         self.lab, self.name = lab, name
         self.etc, self.log = lab.dir / name / "etc", lab.dir / f"{name}-{VM}.log"
         self.conf, self.next = self.etc / f"{VM}.conf", self.etc / f"{VM}.conf.next"
-        self.pid = self.remusd = None
+        self.pid = self.remusd = self.witness = None
+        self.witness_conf = self.etc / "witness"
         self.log.touch()
         self.power_on()
 
     def power_on(self):
         self.pid = int(self.lab.ask(f"start {self.name}"))
+        if self.witness_conf.exists():
+            self.start_witness()
+
+    def found_witness(self, address):
+        self.witness_conf.write_text("\n".join([
+            f"name = {self.name}", f"listen = {address}", "state_dir = /var/lib/remus/witness",
+            f"key_file = {self.lab.witness_key}", "cluster = lab",
+            *(f"node = {name} {i + 1}" for i, name in enumerate(HOSTS)), ""]))
+        self.spawn("remus-witness", "--init", "--config", self.witness_conf,
+                   stdout=subprocess.DEVNULL).wait()
+        self.start_witness()
+
+    def start_witness(self):
+        log = self.etc.parent / "witness.log"
+        with log.open("wb") as file:
+            self.witness = self.spawn("remus-witness", "--foreground", "--config",
+                                      self.witness_conf, stdout=file, stderr=file)
+        wait_for(lambda: "notice: remus-witness" in log.read_text(), "a witness does not start",
+                 log.read_text)
 
     def power_off(self):
         self.lab.ask(f"kill {self.name}")
-        if self.remusd:
-            self.remusd.wait()
-        self.pid = self.remusd = None
+        for process in filter(None, (self.remusd, self.witness)):
+            process.wait()
+        self.pid = self.remusd = self.witness = None
 
     def file(self, path):
         """One below /srv, as the machine sees it."""
@@ -112,6 +132,9 @@ class Lab:
         self.dir = Path(self.answer())
         self.share = self.dir / "share"
         self.share.mkdir()
+        self.witness_key = self.dir / "witness.key"
+        self.witness_key.touch(mode=0o600)
+        self.witness_key.write_bytes(os.urandom(48))
         self.hosts = [Host(self, name) for name in HOSTS]
 
     def answer(self):
@@ -126,7 +149,8 @@ class Lab:
 
     def clear(self, gently):
         for host in self.hosts:
-            if host.pid and not gently:
+            host.witness_conf.unlink(missing_ok=True)
+            if host.pid and (host.witness or not gently):
                 host.power_off()
             if not host.pid:
                 host.power_on()
