@@ -125,13 +125,15 @@ backup_overwritten() {
 	must "$P" source "$VM"
 }
 
+is_found() { get_above "$P" .verify.repaired_bytes "$1" || get_is "$P" .verify.awaits_order true; }
+
 # Between the samples, while it protects the guest: only verification finds it.
 backup_scribbled_on() {
 	local before
 	before=$(get "$P" .verify.repaired_bytes)
 	echo "day $day" | dd of="${device[$B]}" bs=1 seek=$((62 << 20 | 65 << 10)) conv=fsync status=none
-	soon "$P" .verify.awaits_order true 120
-	must "$P" source "$VM"
+	wait_until 120 is_found "$before" || die "it is not found"
+	! get_is "$P" .verify.awaits_order true || must "$P" source "$VM" # the place had no hash
 	wait_until 120 get_above "$P" .verify.repaired_bytes "$before" || die "it is not repaired"
 }
 

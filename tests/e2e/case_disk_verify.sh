@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # Bytes change on the backup's disk, in the file system's metadata and in its free space.
-# Verification finds them while the guest writes, and repairs them once the primary is named.
+# Verification finds them while the guest writes.  It repairs the free space by its hashes, and a
+# place that the guest has just written once the primary is named.
 # After a takeover the disk is in order, has all that was acknowledged, and has nothing of
 # the damage.
 # shellcheck source=tests/e2e/disk.sh
@@ -36,9 +37,15 @@ places=(0 $((300 << 10)) $((40 << 20)) $((63 << 20)))
 for at in "${places[@]}"; do
 	printf %s "$DAMAGE" | dd of="$drive" bs=1 seek="$at" conv=notrunc status=none
 done
-[ "$(verifies beta)" = 1 ] || die "verification finds nothing"
-grep -aq "$DAMAGE" "$drive" || die "beta's disk was overwritten without an order"
-must alpha source "$VM"
+verdict=$(verifies beta)
+for at in "${places[@]:2}"; do
+	cmp -i "$at" -n 65536 "$(vm_image alpha)" "$drive" || die "free space at $at is not repaired"
+done
+if [ "$verdict" != 6 ]; then
+	[ "$verdict" = 1 ] || die "verify exits with $verdict"
+	grep -aq "$DAMAGE" "$drive" || die "beta's disk was overwritten without an order"
+	must alpha source "$VM"
+fi
 for h in alpha beta; do
 	wait_until 20 get_above "$h" .verify.repaired_bytes 0 || die "$h counts no repair"
 	soon "$h" .verify.unrepaired_bytes 0

@@ -121,6 +121,14 @@ static bool begin_round(struct verify_worker *w)
 	return more;
 }
 
+/* `mutex` is held. */
+static void end_watch(struct verify_worker *w)
+{
+	if (w->watching)
+		w->store->verifier->watchers--;
+	w->watching = false;
+}
+
 /* False: the disk here refuses a repair, or the backup does. */
 static bool weigh_unit(struct verify_worker *w, size_t n, uint64_t *theirs, bool may_mend)
 {
@@ -454,8 +462,7 @@ static void run_early_batch(struct verify_worker *w)
 	r.found = r.left = batch_bad_bytes(&w->batch);
 	is_done = is_done && repair_backup(w, &r);
 	pthread_mutex_lock(&v->mutex);
-	v->watchers -= w->watching;
-	w->watching = false;
+	end_watch(w);
 	if (is_done && is_wanted(w)) {
 		r.range = place_range(w->batch.disk, w->batch.offset, w->batch.bytes);
 		r.disputed = w->batch.disputed;
@@ -510,8 +517,7 @@ void *verify_worker_run(void *worker)
 			if ((end = claim(w)) != 0)
 				run_batch(w, end);
 			pthread_mutex_lock(&v->mutex);
-			v->watchers -= w->watching;
-			w->watching = false;
+			end_watch(w);
 			/* A void batch leaves a gap: claim no more until all begin again. */
 			if (end != 0 && is_wanted(w) && v->state.cursor < end) {
 				v->next = v->total;
