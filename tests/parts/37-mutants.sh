@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # mutants of the pure engines, which their unit tests must notice
-# when: long
+# when: all
 # runs: idle
 
 t_gcc_build
