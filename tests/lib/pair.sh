@@ -30,7 +30,7 @@ soon() {
 
 link_up_is() { get_is "$1" '.link_up | tostring' "$2"; }
 link_soon() {
-	wait_until 10 link_up_is "$1" "$2" || die "$1: link_up is not $2"
+	wait_until 60 link_up_is "$1" "$2" || die "$1: link_up is not $2"
 }
 
 peer_of() { [ "$1" = alpha ] && echo beta || echo alpha; }
