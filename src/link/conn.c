@@ -172,7 +172,9 @@ void conn_poll(struct conn *c)
 		events = POLLIN | POLLOUT;
 	if (c->waits) /* what is not read would wake us up again and again */
 		events = (events & ~POLLIN) | POLLHUP;
-	if (c->state != CONNECTING)
+	if (c->waits && c->hung_up_ns != 0) /* and so would the hang-up */
+		fd = -1;
+	else if (c->state != CONNECTING)
 		fd = channel_fd(&c->channel, fd);
 	loop_watch(&c->watch, fd, events);
 }
@@ -250,7 +252,9 @@ static int32_t on_fd(int32_t fd, int32_t revents, void *data)
 		break;
 	case UP:
 		if (c->waits && (revents & (POLLHUP | POLLERR)) != 0) {
-			conn_end(c, -ECONNRESET, "the peer is gone");
+			if (c->hung_up_ns == 0)
+				c->hung_up_ns = now_mono_ns();
+			conn_poll(c);
 			break;
 		}
 		if ((revents & POLLOUT) != 0)
@@ -306,13 +310,23 @@ static void check_silence(struct conn *c)
 	conn_end(c, -ETIMEDOUT, why);
 }
 
+/* A peer's last frame says why it has left, and Linux hands out what arrived before a reset
+ * (tcp_recvmsg_locked()).  So an owner that waits gets one timeout to read on. */
+static bool waits_in_vain(const struct conn *c)
+{
+	return c->waits && c->hung_up_ns != 0 &&
+	       now_mono_ns() - c->hung_up_ns >= c->timeout_ms * NS_PER_MS;
+}
+
 static void on_timer(void *data)
 {
 	struct conn *c = data;
 	uint64_t age = now_mono_ns() - c->began_ns;
 
 	hold(c);
-	if (c->state == UP)
+	if (waits_in_vain(c))
+		conn_end(c, -ECONNRESET, "the peer is gone");
+	else if (c->state == UP)
 		check_silence(c);
 	else if (age >= longest_ns(c))
 		conn_end(c, -ETIMEDOUT, c->state == CONNECTING ?

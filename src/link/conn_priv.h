@@ -54,6 +54,7 @@ struct conn {
 	bool rests; /* whole frames may be left in `in`: conn_rest() */
 	bool again; /* the first of them was handed out before */
 	bool waits; /* and comes again after conn_go_on() */
+	uint64_t hung_up_ns; /* when the peer did, during a wait; 0: it has not */
 	struct conn_stats stats;
 	char peer[CONN_PEER_MAX];
 };

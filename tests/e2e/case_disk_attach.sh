@@ -57,10 +57,7 @@ all_have second
 all_get third
 unwritten alpha four returns alpha
 
-must beta keep "$VM"
-wait_until 20 remusd_ended beta || die "remusd does not end"
-remusd_begin beta
-protected_soon beta
+restarts_protected beta
 all_have third
 unbroken attach alpha two
 guest_has "$(dev two)" 1 last

@@ -76,10 +76,7 @@ client_goes_on
 # ---- and under a running guest ----
 backing alpha "$NBD" "$OTHER"
 wait_until 30 has_backing alpha || die "the header does not reach alpha's disk"
-must alpha keep "$VM"
-wait_until 10 remusd_ended alpha || die "remusd does not end"
-remusd_begin alpha
-soon alpha .role primary 60
+restarts_protected alpha
 client_goes_on
 opened_nothing alpha
 grep -q "will not boot again.*$LINKED" "$LAB_DIR/alpha-remusd.log" || die "alpha does not warn"

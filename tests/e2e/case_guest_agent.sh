@@ -62,10 +62,7 @@ refused alpha 1 "No space left" remusctl snapshot "$VM" /run/small/a.img --quies
 thawed_on alpha "after a full target"
 
 stays_frozen alpha
-must alpha keep "$VM"
-wait_until 20 remusd_ended alpha || die "remusd does not end"
-remusd_begin alpha
-protected_soon alpha
+restarts_protected alpha
 thawed_on alpha "by the next remusd"
 
 stays_frozen alpha

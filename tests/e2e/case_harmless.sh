@@ -31,7 +31,7 @@ for h in alpha beta; do
 	fact "$h: $(tail -n 1 "$LAB_DIR/$h-harmless.log")"
 done
 # Signal 9 is remusd's own, for a remus-recovery that got no CPU for half a second.
-! grep -hP 'killed by signal (?!9 )' "$LAB_DIR"/{alpha,beta}-remusd.log || die "a helper was killed"
+! grep -hP 'killed by signal (?!9 )|has aborted' "$LAB_DIR"/{alpha,beta}-remusd.log || die "a helper was killed"
 protected_soon alpha
 [ "$(get alpha .resyncs)" = "$resyncs" ] || die "the link broke"
 client_goes_on

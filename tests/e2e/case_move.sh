@@ -26,9 +26,6 @@ client_end
 
 # ---- the power button, of a guest that does not listen to it ----
 sed -i "\$ashutdown_timeout = 3s" "$(host_dir beta etc)/$VM.conf"
-must beta keep "$VM"
-wait_until 10 remusd_ended beta || die "remusd on beta does not end"
-remusd_begin beta
-soon beta .role primary 60
+restarts_protected beta
 refused beta 1 'keeps running: it did not power down within 3 s' remusctl shutdown "$VM"
 wait_until 90 vm_answers || die "the guest is gone after a shutdown that it did not hear"

@@ -10,6 +10,7 @@
 #   pair_up [KEY=VALUE...]       ... the guest runs on alpha, protected by beta
 #   protect_from HOST            wait until protected, and its peer a standby
 #   loses_host HOST              the primary's host loses power, and the guest resumes on its peer
+#   restarts_protected HOST      the primary's remusd restarts, and its guest is protected there again
 #   resumes_on HOST              the guest does so, after a failure of the primary
 #   client_begin, client_goes_on, client_end     one TCP connection, counting;
 #                                CLIENT_ASKS_S: so long an answer may take (2)
@@ -78,6 +79,19 @@ loses_host() {
 	[ -z "${WITNESSED:-}" ] || protected_soon "$1" # a stall of a busy machine starts a resync
 	host_kill "$1"
 	resumes_on "$(peer_of "$1")"
+}
+
+either_is_protected() { get_is alpha .state protected || get_is beta .state protected; }
+
+# The primary's last message asks the backup to wait, but the closed connection may lose it.  The
+# backup then takes over, as S10 in remus-safety(7) allows, and the guest is moved back.
+restarts_protected() { # PRIMARY
+	must "$1" keep "$VM"
+	wait_until 60 remusd_ended "$1" || die "$1: remusd does not end"
+	remusd_begin "$1"
+	wait_until 60 either_is_protected || die "not protected after a restart of remusd on $1"
+	get_is "$1" .role primary || must "$(peer_of "$1")" move "$VM" --wait
+	protected_soon "$1"
 }
 
 # A host that comes back after a crash, with remusd as its init starts it.

@@ -100,7 +100,7 @@ lab_keep_logs() {
 	for file in "$LAB_DIR"/*/pids; do
 		name=$(basename "${file%/pids}")
 		[ -e "$file" ] && file=$(host_first "$name" 2>/dev/null) || continue
-		find "/proc/$file/root/run/" -maxdepth 2 -type f \
+		find "/proc/$file/root/run/" -maxdepth 3 -type f \
 			\( -name '*.console' -o -name '*.log' \) -exec cp -t "$LAB_DIR/$name" {} +
 	done
 	logs_copy "$LAB_DIR" "$1"

@@ -148,7 +148,10 @@ static void describe_end(const struct child *c, int known, int status,
 	char line[300];
 
 	last_words(c, line, sizeof(line));
-	if (known && WIFSIGNALED(status))
+	/* assert() and QEMU's error_abort print their cause first, and the next start empties the log. */
+	if (known && WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT && line[0] != '\0')
+		snprintf(why, why_bytes, "%s has aborted: %s", c->what, line);
+	else if (known && WIFSIGNALED(status))
 		snprintf(why, why_bytes, "%s was killed by signal %d (%s)",
 			 c->what, WTERMSIG(status), strsignal(WTERMSIG(status)));
 	else if (known && WEXITSTATUS(status) == EXIT_CHILD && line[0] != '\0')

@@ -103,11 +103,40 @@ static void a_long_log_keeps_its_first_and_last_lines(void **state)
 	assert_int_equal(unlink(log), 0);
 }
 
+static void note_end(void *ctx, const char *why)
+{
+	snprintf(ctx, 256, "%s", why);
+}
+
+static void an_abort_is_reported_with_its_cause(void **state)
+{
+	static const char *const argv[] = { "sh", "-c", "echo x failed; kill -s ABRT $$", NULL };
+	char log[] = "/tmp/test_child.XXXXXX", err[256], why[256] = "";
+	const struct child_start s = { .loop = qb_loop_create(),
+				       .what = "sh",
+				       .argv = (char *const *)argv,
+				       .log = log,
+				       .ended = note_end,
+				       .ctx = why };
+	struct child *c;
+
+	(void)state;
+	close(mkstemp(log));
+	assert_int_equal(child_start(&c, &s, err, sizeof(err)), 0);
+	while (why[0] == '\0')
+		turn(s.loop);
+	assert_string_equal(why, "sh has aborted: x failed");
+	child_free(c);
+	qb_loop_destroy(s.loop);
+	assert_int_equal(unlink(log), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_successor_waits_until_the_left_child_is_reaped),
 		cmocka_unit_test(a_long_log_keeps_its_first_and_last_lines),
+		cmocka_unit_test(an_abort_is_reported_with_its_cause),
 	};
 
 	alarm(120);

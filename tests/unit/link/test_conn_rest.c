@@ -2,6 +2,7 @@
 /* test_conn_rest.c - an owner that takes frames more slowly than they come: after
  * conn_rest() the loop turns before the next one, after conn_wait() it is called for;
  * nothing is lost. */
+#include "conn_priv.h"
 #include "conn_world.h"
 
 static struct owner server, client;
@@ -140,6 +141,63 @@ static void a_frame_waits_until_it_is_called_for(void **state)
 	settle();
 }
 
+static void wait_for_good(struct owner *o, struct conn *c, unsigned int type)
+{
+	(void)type;
+	o->expect--;
+	o->on_frame = NULL;
+	waiting = c;
+	conn_wait(c);
+}
+
+static bool has_hung_up(void *arg)
+{
+	(void)arg;
+	return server.downs > 0 || (waiting != NULL && waiting->hung_up_ns != 0);
+}
+
+/* The server's next heartbeat meets a closed socket, and brings the reset. */
+static void hang_up_during_a_wait(struct conn_listener **l)
+{
+	start(l, 2000);
+	waiting = NULL;
+	server.on_frame = wait_for_good;
+	client.to_send = 2;
+	while (waiting == NULL || client.sent < client.to_send || conn_unsent_bytes(client.c) > 0)
+		settle();
+	conn_close(client.c);
+	run_until(has_hung_up, NULL);
+	assert_int_equal(server.downs, 0);
+}
+
+static void the_last_frames_outlast_a_hang_up_during_a_wait(void **state)
+{
+	struct conn_listener *l;
+
+	(void)state;
+	hang_up_during_a_wait(&l);
+	go_on(NULL);
+	run_until(is_down, &server);
+	assert_int_equal(server.expect, 2);
+	turning = false;
+	conn_listener_close(l);
+	settle();
+}
+
+static void a_wait_that_lasts_does_not_hide_a_hang_up(void **state)
+{
+	struct conn_listener *l;
+
+	(void)state;
+	hang_up_during_a_wait(&l);
+	run_until(is_down, &server);
+	assert_int_equal(server.expect, 0);
+	waiting = NULL;
+	turning = false;
+	conn_listener_close(l);
+	settle();
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -149,6 +207,10 @@ int main(void)
 			the_loop_turns_before_the_next_frame, set_up, take_down),
 		cmocka_unit_test_setup_teardown(
 			the_end_comes_behind_what_was_left, set_up, take_down),
+		cmocka_unit_test_setup_teardown(
+			the_last_frames_outlast_a_hang_up_during_a_wait, set_up, take_down),
+		cmocka_unit_test_setup_teardown(
+			a_wait_that_lasts_does_not_hide_a_hang_up, set_up, take_down),
 	};
 	int failed;
 
