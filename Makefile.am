@@ -17,6 +17,7 @@ AM_CPPFLAGS = \
 	-iquote $(top_srcdir)/src/stream \
 	-iquote $(top_srcdir)/src/gate \
 	-iquote $(top_srcdir)/src/gate/net \
+	-iquote $(top_srcdir)/src/standing \
 	-iquote $(top_srcdir)/src/ticket \
 	-iquote $(top_srcdir)/src/store \
 	-iquote $(top_srcdir)/src/store/file \
@@ -126,6 +127,7 @@ include src/link/Makefile.inc
 include src/pages/Makefile.inc
 include src/stream/Makefile.inc
 include src/gate/Makefile.inc
+include src/standing/Makefile.inc
 include src/ticket/Makefile.inc
 include src/store/Makefile.inc
 include src/disks/Makefile.inc

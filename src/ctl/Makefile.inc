@@ -91,9 +91,8 @@ src_remusctl_SOURCES = \
 	src/ctl/disks/remusctl_restore.c \
 	src/ctl/disks/remusctl_snapshot.c \
 	src/ctl/disks/remusctl_verify.c \
-	src/ctl/disks/last_holder.c \
-	src/ctl/disks/last_holder.h \
-	src/ctl/disks/last_holder_judge.c \
+	src/ctl/disks/last_inquiry.c \
+	src/ctl/disks/last_inquiry.h \
 	src/ctl/disks/register_round.c \
 	src/ctl/disks/register_round.h \
 	src/ctl/disks/restore.h \

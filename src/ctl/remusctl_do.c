@@ -173,7 +173,7 @@ enum ctl_exit ctl_wait_protected(const struct ctl *ctl, char *err, size_t err_by
 		json_decref(s);
 		x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s,
 				err, err_bytes);
-		if (x != CTL_DONE || status_view(s).state == SEEN_PROTECTED)
+		if (x != CTL_DONE || status_view(s).is_protected)
 			break;
 		progress_show(&line, s);
 		/* Checkpoints go on with an unfit backup, and bring no protection. */

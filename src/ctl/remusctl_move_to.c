@@ -178,7 +178,7 @@ static enum ctl_exit ask(struct move *m, json_t **status)
 static bool step_is_done(struct move *m, const json_t *s)
 {
 	if (strcmp(show_str(s, "node"), m->to) != 0)
-		return !m->promotes && status_view(s).state == SEEN_PROTECTED &&
+		return !m->promotes && status_view(s).is_protected &&
 		       strcmp(show_str(s, "peer"), m->to) == 0;
 	return target_is(m, NODES_PROMOTED);
 }

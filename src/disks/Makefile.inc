@@ -2,8 +2,6 @@
 # src/disks/Makefile.inc - remusd's side of the store.
 
 src_libremus_a_SOURCES += \
-	src/disks/boot_choice.c \
-	src/disks/boot_choice.h \
 	src/disks/disk_devices.c \
 	src/disks/disk_devices.h \
 	src/disks/disk_image.c \

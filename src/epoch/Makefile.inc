@@ -23,8 +23,6 @@ src_libremus_a_SOURCES += \
 	src/epoch/resync.h \
 	src/epoch/status.c \
 	src/epoch/status.h \
-	src/epoch/status_view.c \
-	src/epoch/status_view.h \
 	src/epoch/unfit_kind.c \
 	src/epoch/unfit_kind.h \
 	src/epoch/verify_json.c \

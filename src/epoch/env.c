@@ -63,7 +63,7 @@ void env_hello(const struct env *env, enum wire_role role,
 		out->capabilities |= env->aops->judges ? HANDSHAKE_BY_WITNESSES : HANDSHAKE_BY_OPERATOR;
 	out->role = (uint8_t)role;
 	out->ticket_state = (uint8_t)t->state;
-	out->generation = t->generation;
+	out->generation = ticket_position(t);
 	strcpy(out->vm, env->cfg->name);
 	strcpy(out->node, env_self(env)->name);
 	out->page_bytes = REMUS_PAGE_SIZE;

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "last_holder.h"
 #include "machine_id.h"
 #include "ticket.h"
 #include "store_frames.h"
@@ -80,12 +81,21 @@ static enum handshake_verdict judge_primaries(const struct wire_hello *local,
 			   (unsigned long long)local->generation);
 }
 
+static bool is_leftover(const struct wire_hello *h, const struct wire_hello *other)
+{
+	return generation_is_leftover(h->generation, generation_vm_id(other->generation));
+}
+
 static enum handshake_verdict judge_roles(const struct wire_hello *local,
 					  const struct wire_hello *remote,
 					  struct wire_refuse *r)
 {
 	int newer = remote_is_newer(local, remote);
 
+	/* No ticket of another VM ends a guest, or makes this node its backup. */
+	if (is_leftover(local, remote) || is_leftover(remote, local))
+		return refuse_with(r, HANDSHAKE_REFUSE, local, WIRE_REFUSE_VM, LEFTOVER_ADVICE,
+				   is_leftover(local, remote) ? local->node : remote->node);
 	if (local->role == WIRE_ROLE_PRIMARY &&
 	    remote->role == WIRE_ROLE_PRIMARY)
 		return judge_primaries(local, remote, r);

@@ -19,8 +19,6 @@ src_import_libimport_a_SOURCES = \
 	src/import/export/export.c \
 	src/import/export/export.h \
 	src/import/export/export_args.c \
-	src/import/export/export_choice.c \
-	src/import/export/export_choice.h \
 	src/import/export/export_cpu.c \
 	src/import/export/export_devices.c \
 	src/import/export/export_limits.c \

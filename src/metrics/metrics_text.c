@@ -297,8 +297,7 @@ static void put_value(FILE *f, const struct family *m, const struct metrics_vm *
 		put_sample(f, m->name, "", vm, "", "", vm->spare);
 	else if (strcmp(m->name, "remus_protected") == 0)
 		put_sample(f, m->name, "", vm, "", "",
-			   status_view(vm->status).role == SEEN_PRIMARY &&
-			   status_view(vm->status).state == SEEN_PROTECTED);
+			   status_view(vm->status).is_protected);
 	else if (m->only == COPYING)
 		put_sample(f, m->name, "", vm, "", "", num(vm->status, "sync_done_pages") /
 			   num(vm->status, "sync_total_pages"));

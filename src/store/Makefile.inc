@@ -72,8 +72,6 @@ STORE_SOURCES = \
 	src/store/epochs/pair.h \
 	src/store/epochs/pairing.c \
 	src/store/epochs/pairing.h \
-	src/store/epochs/progress.c \
-	src/store/epochs/progress.h \
 	src/store/epochs/runs.c \
 	src/store/epochs/runs.h \
 	src/store/file/disk_direct.c \
@@ -110,8 +108,6 @@ STORE_SOURCES = \
 	src/store/guard/guard_record.h \
 	src/store/guard/guard_resize.c \
 	src/store/guard/guard_rewrite.c \
-	src/store/guard/lineage.c \
-	src/store/guard/lineage.h \
 	src/store/link/link_source.c \
 	src/store/link/link_source.h \
 	src/store/link/store_blocks.c \
@@ -181,6 +177,8 @@ src_remus_store_so_SOURCES = \
 	src/lib/loop/thread.c \
 	src/lib/process/jail.c \
 	src/lib/process/jail_trace.c \
+	src/standing/lineage.c \
+	src/standing/progress.c \
 	src/store/plugin/remus-store.c \
 	$(STORE_SOURCES)
 nodist_src_remus_store_so_SOURCES = src/lib/version.c

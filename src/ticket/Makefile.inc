@@ -11,8 +11,6 @@ src_libremus_a_SOURCES += \
 	src/ticket/arbiter_witness_report.c \
 	src/ticket/report_board.c \
 	src/ticket/report_board.h \
-	src/ticket/ticket.c \
-	src/ticket/ticket.h \
 	src/ticket/ticket_acceptor.c \
 	src/ticket/ticket_acceptor.h \
 	src/ticket/ticket_courier.c \
@@ -21,6 +19,8 @@ src_libremus_a_SOURCES += \
 	src/ticket/ticket_file.h \
 	src/ticket/ticket_founding.c \
 	src/ticket/ticket_founding.h \
+	src/ticket/ticket_json.c \
+	src/ticket/ticket_json.h \
 	src/ticket/ticket_lease.c \
 	src/ticket/ticket_minority.c \
 	src/ticket/ticket_move.c \

@@ -21,6 +21,7 @@
 #include <string.h>
 
 #include "arbiter_witness_priv.h"
+#include "last_holder.h"
 #include "permit_make.h"
 #include "resting_timer.h"
 #include "util.h"
@@ -203,7 +204,7 @@ struct ticket_request arbiter_round(const struct arbiter *a, const struct arbite
 {
 	struct ticket_request round = {
 		.purpose = purpose,
-		.above = max_u64(r->told.generation, a->ticket.generation),
+		.above = max_u64(r->told.generation, ticket_position(&a->ticket)),
 		.of_many = is_of_many(a),
 		.known = a->ticket,
 		.founds = founding(a, r, purpose),
@@ -280,6 +281,9 @@ static bool is_worth_knowing(const struct arbiter *a, const struct ticket *t)
 {
 	/* A node that has lost its state would claim the newest disks at its next attempt. */
 	if (a->ticket.generation == 0 && ticket_has_newest(t, &a->ticket, a->self))
+		return false;
+	/* And a leftover would pass for a node of the new VM. */
+	if (generation_is_leftover(a->ticket.generation, ticket_vm_id(t)))
 		return false;
 	return ticket_is_later(t, &a->ticket) &&
 	       !(t->state == TICKET_PROTECTED &&

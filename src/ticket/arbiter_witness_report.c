@@ -108,6 +108,7 @@ static void on_reported(void *ctx, unsigned int witness, int rc,
 		ticket_proposer_heard(a->proposer, witness, NULL, now_boot_ms());
 		return;
 	}
+	ticket_drop_leftover(&a->seen[witness], &a->ticket);
 	a->unanswered[witness] = 0;
 	a->reports[witness].ever = true;
 	a->reports[witness].leaving = json_is_true(json_object_get(body, "leaving"));

@@ -11,6 +11,7 @@
 
 #include "durable_file.h"
 #include "job.h"
+#include "ticket_json.h"
 #include "util.h"
 
 #define CHECK_EVERY_MS 500

@@ -21,11 +21,7 @@ static void set_ticket(struct ticket *t, uint64_t generation,
 		       enum ticket_state state, const char *holder,
 		       const char *backup)
 {
-	memset(t, 0, sizeof(*t));
-	t->generation = generation;
-	t->state = state;
-	strncpy(t->holder, holder, VM_NAME_MAX);
-	strncpy(t->backup, backup, VM_NAME_MAX);
+	*t = ticket_make(generation, state, holder, backup);
 }
 
 static int may_cold_boot(const struct ticket *now, bool peer_is_dead,
@@ -47,7 +43,7 @@ int ticket_move(const struct ticket *now, const struct arbiter_request *r,
 	switch (r->move) {
 	case ARBITER_COLD_BOOT:
 		ok = may_cold_boot(now, r->peer_is_dead, self);
-		set_ticket(next, max_u64(now->generation, r->told.generation) +
+		set_ticket(next, max_u64(ticket_position(now), r->told.generation) +
 			   1,
 			   TICKET_ALONE, self, "");
 		break;
@@ -80,6 +76,7 @@ int ticket_move(const struct ticket *now, const struct arbiter_request *r,
 	case ARBITER_ENDED:
 		ok = is_alone(now, self) || now->state == TICKET_NONE;
 		set_ticket(next, now->generation, TICKET_NONE, "", "");
+		next->vm_id = now->vm_id;
 		break;
 	}
 	/* The last generation has no next one: never wrap to an old one. */

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "boot_ticket.h"
 #include "ticket_proposer_priv.h"
 #include "util.h"
 
@@ -295,17 +296,9 @@ static bool keeps_roster(const struct ticket_proposer *p)
 int ticket_request_may_boot(const struct ticket_request *r, const struct ticket *now,
 			    const char *self, char *err, size_t err_bytes)
 {
-	/* The register knows a node only by its name.  A first boot may have ended before its store. */
-	if (r->needs_newest && r->known.generation == 0 && now->generation > 1 &&
-	    r->peer[0] == '\0' && ticket_has_newest(now, &r->known, self))
-		return set_err(err, err_bytes, -EPERM,
-			       "%s has lost its state, and its disks may not be those that the "
-			       "guest had: --accept-data-loss boots from them", self);
-	if (r->needs_newest && !ticket_has_newest(now, &r->known, self) &&
-	    (r->peer[0] == '\0' || !ticket_has_newest(now, &r->known, r->peer)))
-		return set_err(err, err_bytes, -EPERM,
-			       "%s has the newest disks: start the VM there; --accept-data-loss boots "
-			       "it here, and loses the latest writes", ticket_last_holder(now));
+	if (r->needs_newest &&
+	    ticket_check_disks(now, &r->known, self, r->peer, err, err_bytes) < 0)
+		return -EPERM;
 	if (!r->of_many || r->any_node)
 		return 0;
 	return ticket_may_boot(now, &r->known, self, r->above, err, err_bytes);
@@ -316,8 +309,8 @@ int ticket_request_may_boot(const struct ticket_request *r, const struct ticket 
 static bool repeats_first_boot(const struct ticket_proposer *p, const struct ticket *now)
 {
 	return p->r.purpose == TICKET_FOR_BOOT && p->r.needs_newest &&
-	       p->r.known.generation == 0 && p->r.above == 0 && now->generation == 1 &&
-	       alone_self(p, now);
+	       p->r.known.generation == 0 && generation_count(p->r.above) == 0 &&
+	       now->generation == p->r.above + 1 && alone_self(p, now);
 }
 
 /* Sets p->next and p->rc. */
@@ -452,6 +445,7 @@ static void read_answer(struct ticket_proposer *p, struct round_witness *w,
 	if (preparing) {
 		w->ballot = a->ballot;
 		w->value = a->value;
+		ticket_drop_leftover(&w->value, &p->r.known);
 		w->roster = a->roster;
 	}
 	if (a->reply == TICKET_REFUSED_BALLOT || w->agreed)

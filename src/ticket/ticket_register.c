@@ -147,11 +147,7 @@ static void set_ticket(struct ticket *t, uint64_t generation,
 		       enum ticket_state state, const char *holder,
 		       const char *backup)
 {
-	struct ticket new = { .generation = generation, .state = state };
-
-	memcpy(new.holder, holder, strnlen(holder, VM_NAME_MAX));
-	memcpy(new.backup, backup, strnlen(backup, VM_NAME_MAX));
-	*t = new;
+	*t = ticket_make(generation, state, holder, backup);
 }
 
 static void set_none(struct ticket *t)
@@ -175,52 +171,6 @@ static bool boot(const struct ticket *now, const char *self, uint64_t above,
 		return false;
 	set_ticket(next, above + 1, TICKET_ALONE, self, "");
 	return true;
-}
-
-bool ticket_had_part(const struct ticket *known, const char *self)
-{
-	return known->state == TICKET_NONE || strcmp(known->holder, self) == 0 ||
-	       is_backup(known, self);
-}
-
-bool ticket_has_newest(const struct ticket *now, const struct ticket *known, const char *node)
-{
-	if (known->generation > now->generation) /* the witnesses have forgotten */
-		now = known;
-	if (now->state != TICKET_NONE)
-		return ticket_had_part(now, node);
-	if (now->newest[0][0] != '\0')
-		return strcmp(now->newest[0], node) == 0 || strcmp(now->newest[1], node) == 0;
-	return known->generation == now->generation && ticket_had_part(known, node);
-}
-
-const char *ticket_last_holder(const struct ticket *t)
-{
-	const char *name = t->state != TICKET_NONE ? t->holder : t->newest[0];
-
-	return name[0] != '\0' ? name : "another node";
-}
-
-/* This node has asked for protected(), and has died before it could store the answer. */
-static bool has_missed_own_pair(const struct ticket *now, const struct ticket *known,
-				const char *self)
-{
-	return is_alone(known, self) && now->generation == known->generation + 1 &&
-	       strcmp(ticket_last_holder(now), self) == 0;
-}
-
-int ticket_may_boot(const struct ticket *now, const struct ticket *known, const char *self,
-		    uint64_t above, char *err, size_t err_bytes)
-{
-	if (above > now->generation || is_alone(now, self) ||
-	    has_missed_own_pair(now, known, self) ||
-	    (known->generation == now->generation && ticket_had_part(known, self)))
-		return 0;
-	return set_err(err, err_bytes, -EPERM,
-		       "nodes other than %s had the VM last, and may still run it: start it "
-		       "there, or, when they are off, with --peer-is-dead --generation-above %llu",
-		       self,
-		       (unsigned long long)now->generation + 1);
 }
 
 static bool go_alone(const struct ticket *now, const char *self,

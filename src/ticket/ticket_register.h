@@ -48,7 +48,7 @@
  *     with state; see TICKET_FOR_TAKEOVER.
  *  6. protected(A,B) has no lease: it lasts while B acknowledges, whatever fences
  *     have made of the register.  So only A or B, who ends that by it, boots the
- *     next generation; see ticket_may_boot().
+ *     next generation; see boot_ticket.h.
  *  7. A majority is one of the roster that came with the newest value (ticket_roster.h).
  *  8. Half of a roster shares a witness with each majority, so it knows the ticket.  It decides
  *     only for a copy in memory whose peer is fenced, and so has none that could use the other half.
@@ -175,20 +175,6 @@ bool ticket_is_later(const struct ticket *t, const struct ticket *than);
 int ticket_change(const struct ticket *now, const struct ticket_message *m,
 		  const char *peer, uint64_t generation, struct ticket *next,
 		  char *err, size_t err_bytes);
-
-/* Of a machine with more than two nodes: is `known`, a node's own ticket, of a generation that
- * it had a part in?  Such a node must keep `none` of no other. */
-bool ticket_had_part(const struct ticket *known, const char *self);
-/* May that node boot it after `now`?  An administrator who names a generation `above` that of
- * `now` vouches that both of its hosts are off.  0, or -EPERM with a line. */
-int ticket_may_boot(const struct ticket *now, const struct ticket *known, const char *self,
-		    uint64_t above, char *err, size_t err_bytes);
-
-/* Do the disks of `node` have every write that was acknowledged up to `now`?  `known` is the asking
- * node's own ticket. */
-bool ticket_has_newest(const struct ticket *now, const struct ticket *known, const char *node);
-/* The node that ran the guest last; "another node" if the ticket does not tell. */
-const char *ticket_last_holder(const struct ticket *t);
 
 /* Is the value one that a register can hold: names there, and generation? */
 bool ticket_is_sound(const struct ticket *t);

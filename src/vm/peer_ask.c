@@ -24,7 +24,7 @@ enum peer_says peer_says(unsigned int refusal, uint64_t generation)
 	switch (refusal) {
 	case WIRE_REFUSE_SUPERSEDED: return PEER_RUNS_IT;
 	case WIRE_REFUSE_ROLE:
-		return generation == 0 ? PEER_STARTS_IT : PEER_SILENT;
+		return generation_count(generation) == 0 ? PEER_STARTS_IT : PEER_SILENT;
 	case WIRE_REFUSE_STALE:
 	case WIRE_REFUSE_BUSY: return PEER_HAS_NONE;
 	}

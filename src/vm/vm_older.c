@@ -238,8 +238,7 @@ static bool is_left_behind(const struct vm *vm)
 		return false;
 	return is_same(&f.here.lineage, &vm->source.peer.ours) &&
 	       f.there.condition == DISKS_KNOWN && !f.there.torn &&
-	       lineage_includes(&f.there.lineage, &f.here.lineage) &&
-	       !lineage_includes(&f.here.lineage, &f.there.lineage);
+	       disks_are_ancestor(&f.here, &f.there);
 }
 
 /* Our own summary may be a second old, so it has to have stayed as it is. */

@@ -453,7 +453,7 @@ static void an_old_look_confirms_nothing(void **state)
 static void still_its_ticket(void **state)
 {
 	struct ticket_outcome o = { .rc = 0, .value = { 3, TICKET_PROTECTED,
-							"beta", "alpha", { "" }, false } };
+							"beta", "alpha", { "" }, false, 0 } };
 	struct fence_core *f = core_of(NULL, 0);
 	struct fence_todo t;
 

@@ -29,8 +29,7 @@ tests_import_test_adopt_rivals_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ctl_warn
 tests_import_test_former_SOURCES = tests/import/test_former.c src/import/adopt/former.c \
 	src/import/adopt/former_constraints.c src/import/adopt/former_group.c
 tests_import_test_former_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
-tests_import_test_export_SOURCES = tests/import/test_export.c src/ctl/show/remusctl_text.c \
-	src/ctl/disks/last_holder_judge.c
+tests_import_test_export_SOURCES = tests/import/test_export.c src/ctl/show/remusctl_text.c
 tests_import_test_export_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
 tests_import_test_import_SOURCES = tests/import/test_import.c src/ctl/show/remusctl_text.c
 tests_import_test_import_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)

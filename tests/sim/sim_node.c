@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "sim.h"
+#include "ticket_json.h"
 #include "util.h"
 
 struct node nodes[2];

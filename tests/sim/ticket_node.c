@@ -250,7 +250,7 @@ static void outcome(struct node *n, const struct ticket_outcome *o)
 		if (o->value.state != TICKET_NONE || world.k.nodes == 2)
 			n->disk = o->value;
 		else
-			n->disk = (struct ticket){ n->disk.generation, TICKET_NONE, "", "", { "" }, false };
+			n->disk = (struct ticket){ n->disk.generation, TICKET_NONE, "", "", { "" }, false, 0 };
 		done(n, &o->value);
 	} else if (o->rc == -EPERM &&
 		   n->asker.purpose != TICKET_FOR_PROTECTED) {

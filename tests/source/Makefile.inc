@@ -8,6 +8,7 @@ SOURCE_SH = \
 	tests/source/test_hacking.sh \
 	tests/source/test_layers.sh \
 	tests/source/test_one_door.sh \
+	tests/source/test_one_judge.sh \
 	tests/source/test_one_of_each.sh \
 	tests/source/test_purge.sh \
 	tests/source/test_troubleshooting.sh \

@@ -8,7 +8,7 @@ set -eu
 cd "${top_srcdir:-$(dirname "$0")/../..}"
 # Folders that are joined by a comma do not use each other.  A subfolder that is not named here
 # belongs to the folder above it.
-layers=(src/lib src/config src/ipc src/link src/pages src/stream src/gate src/ticket
+layers=(src/lib src/config src/ipc src/link src/pages src/stream src/gate src/standing src/ticket
 	src/store src/disks
 	src/guest "src/guest/preload,src/guest/dirty,src/guest/tpm" "src/guest/qemu,src/guest/xen"
 	src/epoch "src/epoch/primary,src/epoch/backup"

@@ -47,9 +47,10 @@ imports() {
 
 # The decisions have no I/O, no ops table and no comparison of strings.
 calls=$(imports libdecide.a | paste -sd ' ')
-[ "$calls" = "discard_allowed discard_decide discard_reason pool_date pool_format text_checksum" ] ||
+judge="last_holder_excludes_self last_holder_is_news last_holder_judge"
+[ "$calls" = "discard_allowed discard_decide discard_reason $judge pool_date pool_format text_checksum ticket_cmp ticket_make" ] ||
 	complain "the decisions call: $calls"
-! grep -nE 'agent_ops|\bsame\(|cmp\(' src/cluster/decide/*.[ch] || complain "a decision is not pure"
+! grep -nE 'agent_ops|\bsame\(|(str[a-z]*|mem)cmp\(' src/cluster/decide/*.[ch] || complain "a decision is not pure"
 
 # Of the C library, the rest calls only what computes.
 calls=$(imports libagent.a | grep -vE '^(ra_|xml|json_|unfit_kind_|ctype_)' |

@@ -104,7 +104,8 @@ UNIT_TESTS = \
 	tests/unit/guest/test_rpc \
 	tests/unit/cluster/test_decide \
 	tests/unit/ctl/test_disk_match \
-	tests/unit/ctl/test_last_holder \
+	tests/unit/standing/test_last_holder \
+	tests/unit/standing/test_survival \
 	tests/unit/ctl/test_capacity \
 	tests/unit/ctl/test_doctor_judge \
 	tests/unit/ctl/test_estimate_model \
@@ -513,9 +514,11 @@ tests_unit_ctl_test_remusctl_check_LDADD = $(UNIT_LIBS)
 tests_unit_ctl_test_disk_match_SOURCES = tests/unit/ctl/test_disk_match.c src/ctl/disks/disk_match.c
 tests_unit_ctl_test_disk_match_LDADD = $(UNIT_LIBS)
 
-tests_unit_ctl_test_last_holder_SOURCES = tests/unit/ctl/test_last_holder.c \
-	src/ctl/disks/last_holder_judge.c
-tests_unit_ctl_test_last_holder_LDADD = $(UNIT_LIBS)
+tests_unit_standing_test_last_holder_SOURCES = tests/unit/standing/test_last_holder.c
+tests_unit_standing_test_last_holder_LDADD = $(UNIT_LIBS)
+
+tests_unit_standing_test_survival_SOURCES = tests/unit/standing/test_survival.c
+tests_unit_standing_test_survival_LDADD = $(UNIT_LIBS)
 
 tests_unit_ctl_test_capacity_SOURCES = tests/unit/ctl/test_capacity.c \
 	src/ctl/doctor/capacity.c src/ctl/doctor/doctor_judge.c

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* cluster_resource.c - creates and removes what Pacemaker knows of a VM. */
+#include <inttypes.h>
+
 #include "cluster_tool.h"
 #include "util.h"
 
@@ -132,6 +134,19 @@ static int delete_attributes(struct cluster *c, const char *node, const char *pr
 	return cluster_do(ARGS("attrd_updater", "--delete", "--node", node, "--name",
 			       pool_format(p, "%sown-ticket", prefix), "--private"),
 			  err, err_bytes);
+}
+
+/* In the form of agent_record_ticket(). */
+int cluster_record_ticket(const char *vm, const struct ticket *t, char *why, size_t why_bytes)
+{
+	char name[VM_NAME_MAX + 16], text[TICKET_STR_MAX], value[TICKET_STR_MAX + 24];
+
+	snprintf(name, sizeof(name), "remus-%s-ticket", vm);
+	snprintf(value, sizeof(value), "%" PRIu64 " %s", t->generation,
+		 ticket_to_str(t, text, sizeof(text)));
+	return cluster_do(ARGS("crm_attribute", "--type", "crm_config", "--set-name", "remus",
+			       "--name", name, "--update", value),
+			  why, why_bytes);
 }
 
 int cluster_remove(struct cluster *c, char *err, size_t err_bytes)

@@ -40,6 +40,8 @@ const char *cluster_vm_xml(struct cluster *c, const char *id, const char *config
 int cluster_note_known(struct cluster *c, node_set nodes, char *err, size_t err_bytes);
 /* Deletes the VM's resource with its constraints, attributes and ticket. */
 int cluster_remove(struct cluster *c, char *err, size_t err_bytes);
+[[nodiscard]] int cluster_record_ticket(const char *vm, const struct ticket *t, char *why,
+					size_t why_bytes);
 /* -ENOENT: this node lacks the programs for that. */
 int cluster_check_remove(char *err, size_t err_bytes);
 

@@ -5,6 +5,7 @@
 #include "agent_priv.h"
 #include "cluster_tool.h"
 #include "phases.h"
+#include "ticket_json.h"
 #include "util.h"
 
 #define QUESTIONS "activate behind boot discard leave offer protect score ticket"
@@ -212,8 +213,7 @@ static void answer_of_node(struct asking *q, enum question question, struct turn
 {
 	describe_node(q, t);
 	if (question == BEHIND)
-		say(a, ra_is_behind(t->self, &t->s->ticket, &q->known_to_cluster) ? "yes" : "no",
-		    "", "");
+		say(a, ra_is_behind(t, &t->s->ticket, &q->known_to_cluster) ? "yes" : "no", "", "");
 	else if (question == ACTIVATE)
 		say_verdict(a, ra_may_activate(t, true), "");
 	else if (question == OFFER)

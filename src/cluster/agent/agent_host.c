@@ -20,6 +20,7 @@
 
 #include "ipc.h"
 #include "read_file.h"
+#include "ticket_json.h"
 #include "util.h"
 
 #define FILE_MAX_BYTES ((size_t)16 << 20)

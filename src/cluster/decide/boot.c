@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* boot.c - whether this node may run the guest, by a cold boot or from its checkpoint.  PROMOTION in
  * ocf_remus_vm(7) is the contract. */
+#include "last_holder.h"
 #include "phases.h"
 
 #define NO_CHECKPOINT "no checkpoint to resume from, and "
@@ -90,9 +91,12 @@ static node_set later_backups(struct turn *t)
 /* With witnesses, the cluster's ticket is only a copy of theirs (S12). */
 static struct verdict tickets_allow(struct turn *t, struct claim *newest)
 {
-	node_set owner = ra_newest_ticket(t, &t->s->ticket, newest);
+	const struct newest_ticket n = ra_newest_ticket(t, &t->s->ticket, newest);
 	const char *vm = t->call->vm;
 
+	*newest = n.ticket;
+	if (n.is_leftover)
+		return NO(t, LEFTOVER_ADVICE, NAME(t, t->self));
 	if (t->s->ticket_allows == ALLOWS_UNKNOWN)
 		return NOT_YET(t,
 			       NO_CHECKPOINT
@@ -108,12 +112,12 @@ static struct verdict tickets_allow(struct turn *t, struct claim *newest)
 			vm, vm);
 	if (ra_why_awaits_peer(t) != NULL)
 		return NO(t, NO_CHECKPOINT "it %s", ra_why_awaits_peer(t));
-	if (!ra_is_behind(t->self, &t->s->ticket, newest) || disks_outdo_peer(t, newest))
+	if (!n.is_behind || disks_outdo_peer(t, newest))
 		return YES;
 	return NO(t,
 		  NO_CHECKPOINT
 		  "another node had %s last: %s (cold_boot=always boots it here anyway)",
-		  vm, both_tickets(t, owner, newest));
+		  vm, both_tickets(t, n.owner, newest));
 }
 
 static struct verdict has_newest_data(struct turn *t, struct claim *newest)
@@ -221,14 +225,14 @@ static bool peer_has_lost_state(struct turn *t)
 const char *ra_why_disks_defer(struct turn *t)
 {
 	const bool conflict = t->s->disks_conflict != nullptr;
-	struct claim newest;
+	struct newest_ticket n;
+	struct claim cluster;
 
 	if (t->s->state != BACKUP_EMPTY || t->s->link_up || t->peer == 0 ||
-	    (!conflict && !peer_has_lost_state(t)) || is_down(t, &newest).answer != VERDICT_YES)
+	    (!conflict && !peer_has_lost_state(t)) || is_down(t, &cluster).answer != VERDICT_YES)
 		return nullptr;
-	ra_newest_ticket(t, &t->s->ticket, &newest);
-	if (newest.holder == t->self || !ra_is_behind(t->self, &t->s->ticket, &newest) ||
-	    third_node_had_part(t, &newest))
+	n = ra_newest_ticket(t, &t->s->ticket, &cluster);
+	if (n.ticket.holder == t->self || !n.is_behind || third_node_had_part(t, &n.ticket))
 		return nullptr;
 	if (later_backups(t) != 0)
 		return TEXT(
@@ -274,7 +278,7 @@ struct verdict ra_may_activate(struct turn *t, bool waits_for_cib)
 	}
 	/* A silent cluster is no reason to discard a checkpoint that this node's ticket allows. */
 	cluster = ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket;
-	if (cluster == NULL || !ra_is_behind(t->self, &t->s->ticket, cluster))
+	if (cluster == NULL || !ra_is_behind(t, &t->s->ticket, cluster))
 		return YES;
 	return NO(t, "the checkpoint here is stale: %s; start the node that ran the VM last",
 		  both_tickets(t, 0, cluster));
@@ -282,16 +286,17 @@ struct verdict ra_may_activate(struct turn *t, bool waits_for_cib)
 
 struct verdict ra_may_offer(struct turn *t, const struct claim *own)
 {
-	struct claim newest = { 0 };
-	struct verdict v = is_down(t, &newest);
+	struct claim cluster = { 0 };
+	struct verdict v = is_down(t, &cluster);
+	struct newest_ticket n;
 
 	if (v.answer != VERDICT_YES)
 		return v;
-	ra_newest_ticket(t, own, &newest);
-	if (newest.generation == 0 && ra_config(t, CONFIG_FILE)->source != t->self)
+	n = ra_newest_ticket(t, own, &cluster);
+	if (!n.has_run && ra_config(t, CONFIG_FILE)->source != t->self)
 		return NO(t, "%s has never run, and %s is not its source", t->call->vm,
 			  NAME(t, t->self));
-	if (newest.generation > 0 && (own->generation == 0 || ra_is_behind(t->self, own, &newest)))
+	if (n.is_behind || (n.has_run && own->generation == 0))
 		return NO(t, "another node had %s last", t->call->vm);
 	return YES;
 }

@@ -57,11 +57,21 @@ struct claim ra_alone(const struct turn *t, node_set node); /* in this generatio
 /* Below, at or above 0, in the order of ticket.h. */
 int ra_compare_tickets(const struct claim *a, const struct claim *b);
 bool ra_same_ticket(const struct claim *a, const struct claim *b);
-/* Has another node had the guest more recently than `self`, whose ticket is `own`, knows? */
-bool ra_is_behind(node_set self, const struct claim *own, const struct claim *told);
+/* Does the cluster's ticket show that another node has had the guest since `own`? */
+bool ra_is_behind(const struct turn *t, const struct claim *own, const struct claim *cluster);
 bool ra_is_behind_cluster(struct turn *t); /* by the stored ticket */
-/* *ticket is the cluster's at first.  The result is the node that has a newer one, or 0. */
-node_set ra_newest_ticket(struct turn *t, const struct claim *own, struct claim *ticket);
+
+/* The verdict of last_holder.h on the cluster's ticket and those of all nodes. */
+struct newest_ticket {
+	struct claim ticket;
+	node_set owner; /* the node that has it; 0: the cluster */
+	bool has_run;
+	bool is_behind;	  /* this node */
+	bool is_leftover; /* its state, of a removed VM */
+};
+
+struct newest_ticket ra_newest_ticket(struct turn *t, const struct claim *own,
+				      const struct claim *cluster);
 node_set ra_peer_by_ticket(struct turn *t);
 /* NULL, or why the guest must neither record its ticket nor go on alone. */
 const char *ra_why_not_leading(struct turn *t);

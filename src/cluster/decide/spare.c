@@ -53,7 +53,7 @@ bool ra_has_free_node(struct turn *t)
 /* The node whose ticket keeps this instance from a boot. */
 static node_set newer_holder(struct turn *t)
 {
-	struct claim newest;
+	struct newest_ticket newest;
 
 	if (ra_uses_witnesses(t))
 		return t->s->ticket_allows == ALLOWS_NOT ? t->s->ticket_holder : 0;
@@ -62,9 +62,8 @@ static node_set newer_holder(struct turn *t)
 		return 0;
 	if (ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket == NULL)
 		return 0;
-	newest = *t->facts->cluster_ticket;
-	ra_newest_ticket(t, &t->s->ticket, &newest);
-	return ra_is_behind(t->self, &t->s->ticket, &newest) ? newest.holder : 0;
+	newest = ra_newest_ticket(t, &t->s->ticket, t->facts->cluster_ticket);
+	return newest.is_behind ? newest.ticket.holder : 0;
 }
 
 /* A node offers itself only when it is probed or stopped (ra_offer()).  A superseded primary may have

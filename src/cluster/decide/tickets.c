@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* tickets.c - which ticket is the newest, and the cluster's copy of it. */
+/* tickets.c - asks last_holder.h which ticket is the newest, and keeps the cluster's copy of it. */
+#include "last_holder.h"
 #include "phases.h"
 
 const char *ra_ticket_name(const struct turn *t, const struct claim *ticket)
@@ -26,13 +27,16 @@ struct claim ra_alone(const struct turn *t, node_set node)
 	return (struct claim){ t->s->ticket.generation, TICKET_ALONE, node, 0 };
 }
 
+static struct ticket named(const struct turn *t, const struct claim *c)
+{
+	return ticket_make(c->generation, c->state, NAME(t, c->holder), NAME(t, c->backup));
+}
+
+#define NAMELESS(c) (&(struct ticket){ .generation = (c)->generation, .state = (c)->state })
+
 int ra_compare_tickets(const struct claim *a, const struct claim *b)
 {
-	static const int rank[] = { [TICKET_PROTECTED] = 0, [TICKET_NONE] = 1, [TICKET_ALONE] = 2 };
-
-	if (a->generation != b->generation)
-		return a->generation < b->generation ? -1 : 1;
-	return rank[a->state] - rank[b->state];
+	return ticket_cmp(NAMELESS(a), NAMELESS(b));
 }
 
 bool ra_same_ticket(const struct claim *a, const struct claim *b)
@@ -40,13 +44,47 @@ bool ra_same_ticket(const struct claim *a, const struct claim *b)
 	return ra_compare_tickets(a, b) == 0 && a->holder == b->holder && a->backup == b->backup;
 }
 
-bool ra_is_behind(node_set self, const struct claim *own, const struct claim *told)
+/* `of` is NULL, or has the nodes' tickets by their bits. */
+static struct newest_ticket judge(const struct turn *t, const struct claim *own,
+				  const struct claim *cluster, const struct claim *of)
 {
-	if (told->state != TICKET_ALONE || own->generation > told->generation)
-		return ra_compare_tickets(own, told) < 0;
-	/* A backup may know the holder's ticket and still lack its data.  The holder itself is behind
-	 * only if it has lost its own ticket, and with it what it had. */
-	return told->holder != self || (own->generation == 0 && told->generation > 1);
+	struct holder_facts f = { .has_cluster = true, .of_cluster = named(t, cluster) };
+	struct newest_ticket n = { .ticket = *cluster };
+	const struct claim *claim[VM_NODES_MAX] = { own };
+	node_set node[VM_NODES_MAX] = { t->self };
+	struct last_holder last;
+
+	f.nodes = 1;
+	for (node_set other = 1; of != nullptr && other != 0; other <<= 1, of++)
+		if (other != t->self && of->generation != 0 && f.nodes != VM_NODES_MAX) {
+			claim[f.nodes] = of;
+			node[f.nodes++] = other;
+		}
+	for (unsigned int i = 0; i < f.nodes; i++)
+		f.node[i] = (struct node_ticket){ .name = NAME(t, node[i]),
+						  .answers = true,
+						  .ticket = named(t, claim[i]) };
+	last = last_holder_judge(&f);
+	for (unsigned int i = 0; i < f.nodes; i++)
+		if (last.known_by == f.node[i].name)
+			n = (struct newest_ticket){ .ticket = *claim[i], .owner = node[i] };
+	n.has_run = last.generation != 0;
+	n.is_behind = last_holder_excludes_self(&last, &f.node[0]);
+	n.is_leftover = last.self_is_leftover;
+	return n;
+}
+
+struct newest_ticket ra_newest_ticket(struct turn *t, const struct claim *own,
+				      const struct claim *cluster)
+{
+	return judge(t, own, cluster, ra_read(t, SOURCE_NODE_TICKETS)->node_ticket);
+}
+
+bool ra_is_behind(const struct turn *t, const struct claim *own, const struct claim *cluster)
+{
+	const struct newest_ticket n = judge(t, own, cluster, nullptr);
+
+	return n.is_behind && n.owner == 0;
 }
 
 bool ra_is_behind_cluster(struct turn *t)
@@ -55,34 +93,12 @@ bool ra_is_behind_cluster(struct turn *t)
 	const struct claim *own = ra_read(t, SOURCE_STORED_TICKET)->stored_ticket;
 
 	return cluster != NULL && own != NULL && own->generation > 0 &&
-	       ra_is_behind(t->self, own, cluster);
+	       ra_is_behind(t, own, cluster);
 }
 
-/* The cluster gets `none` when the guest has ended, after every `alone` of that generation. */
 static bool has_missed(const struct claim *cluster, const struct claim *ticket)
 {
-	return cluster->state == TICKET_NONE ? ticket->generation > cluster->generation :
-					       ra_compare_tickets(ticket, cluster) > 0;
-}
-
-/* Pacemaker confirms a change of its configuration before it writes it to disk (daemons/based/based_io.c,
- * 2.1.5 to 3.0).  After a power failure of all nodes, only a node's own ticket may tell of the last
- * takeover.  Of two holders in one generation neither may boot: an administrator decides. */
-node_set ra_newest_ticket(struct turn *t, const struct claim *own, struct claim *ticket)
-{
-	const struct claim cluster = *ticket, *of = ra_read(t, SOURCE_NODE_TICKETS)->node_ticket;
-	node_set owner = has_missed(&cluster, own) ? t->self : 0;
-
-	if (owner != 0)
-		*ticket = *own;
-	for (node_set node = 1; node != 0; node <<= 1, of++)
-		if (node != t->self && has_missed(&cluster, of) &&
-		    (ra_compare_tickets(of, ticket) > 0 ||
-		     (ra_compare_tickets(of, ticket) == 0 && ra_is_behind(t->self, own, of)))) {
-			*ticket = *of;
-			owner = node;
-		}
-	return owner;
+	return last_holder_is_news(NAMELESS(ticket), NAMELESS(cluster));
 }
 
 /* A preserved copy is valid only with that peer. */
@@ -105,7 +121,7 @@ const char *ra_why_not_leading(struct turn *t)
 	/* A value that is no ticket was not written by the peer. */
 	cluster = ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket;
 	if (cluster != NULL && cluster->state == TICKET_ALONE &&
-	    ra_is_behind(t->self, &t->s->ticket, cluster))
+	    ra_is_behind(t, &t->s->ticket, cluster))
 		return TEXT(t, "%s has taken over", NAME(t, cluster->holder));
 	return NULL;
 }
@@ -219,8 +235,7 @@ const char *ra_why_awaits_peer(struct turn *t)
 	    t->call->parameters.cold_boot != COLD_BOOT_WHEN_NO_STATE || !ra_may_race(t) ||
 	    peer_can_tell(t) || ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket == NULL)
 		return NULL;
-	newest = *t->facts->cluster_ticket;
-	ra_newest_ticket(t, &t->s->ticket, &newest);
+	newest = ra_newest_ticket(t, &t->s->ticket, t->facts->cluster_ticket).ticket;
 	if (newest.state != TICKET_PROTECTED || (ra_nodes(t, NODES_MET) & t->self))
 		return NULL;
 	return TEXT(

@@ -96,7 +96,7 @@ static enum ctl_exit await_protection(const struct job *j, const char *primary)
 		enum ctl_exit x = config_change_ask(j->change, primary,
 						    json_pack("{s:s}", "cmd", "status"), &status,
 						    j->err, j->err_bytes);
-		bool protected = status_view(status).state == SEEN_PROTECTED;
+		bool protected = status_view(status).is_protected;
 
 		runs = status_view(status).runs_guest;
 		json_decref(status);

@@ -5,12 +5,15 @@
  *	look ─▶ stop idle remusd ─▶ the cluster ─▶ each node's state ─▶ each node's configuration
  *
  * This node's configuration goes last, so that the command can be repeated after a failure.
+ *
+ * A node that is left out, or a witness, may keep a ticket.  Then the others and the cluster keep a mark
+ * that gives the next VM of this name another ID (ticket.h).
  */
 #include "remusctl_remove.h"
 
 #include <errno.h>
 
-#include "last_holder.h"
+#include "last_inquiry.h"
 #include "node_remove.h"
 #include "util.h"
 #include "witness_calls.h"
@@ -24,6 +27,7 @@ struct removal {
 	struct cluster cluster;
 	json_t *left; /* [{"node", "path", "what"}] */
 	struct last_holder last;
+	uint64_t next_vm_id;
 };
 
 int ctl_check_stopped(struct node_group *g, struct cluster *c, char *err, size_t err_bytes)
@@ -71,7 +75,8 @@ static enum ctl_exit step(struct removal *r, struct node_member *m, const char *
 {
 	json_t *own = NULL, *what;
 	enum ctl_exit x = node_group_call(r->group, m,
-					  json_pack("{s:s, s:s}", "op", "remove", "step", name),
+					  json_pack("{s:s, s:s, s:I}", "op", "remove", "step", name,
+						    "next_vm_id", (json_int_t)r->next_vm_id),
 					  &own, err, err_bytes);
 	char clean[PATH_MAX];
 	const char *path;
@@ -88,6 +93,11 @@ static enum ctl_exit step(struct removal *r, struct node_member *m, const char *
 	return x;
 }
 
+static struct cluster *if_it_has_vm(struct cluster *c)
+{
+	return c->resource[0] != '\0' ? c : nullptr;
+}
+
 int ctl_find_last(struct node_group *g, struct cluster *c, struct last_holder *last, char *err,
 		  size_t err_bytes)
 {
@@ -96,10 +106,32 @@ int ctl_find_last(struct node_group *g, struct cluster *c, struct last_holder *l
 	int rc = 0;
 
 	if (cfg != nullptr)
-		rc = last_holder_find(&q, g->ctl, cfg, g, c->resource[0] != '\0' ? c : nullptr, err,
-				      err_bytes);
+		rc = last_holder_find(&q, g->ctl, cfg, g, if_it_has_vm(c), err, err_bytes);
 	*last = q.last;
 	return rc;
+}
+
+/* A ticket that cannot be read is reported later. */
+static void glance(struct removal *r)
+{
+	const struct vm_config *cfg = r->group->self->conf.cfg;
+	struct last_inquiry q;
+	char ignored[8];
+
+	if (cfg != nullptr &&
+	    last_holder_glance(&q, r->ctl, cfg, r->group, if_it_has_vm(&r->cluster), ignored,
+			       sizeof(ignored)) == 0)
+		r->last = q.last;
+}
+
+static enum ctl_exit refuse_unwritten(const struct removal *r, const struct node_member *m,
+				      char *err, size_t err_bytes)
+{
+	set_err(err, err_bytes, -EBUSY,
+		"the disks on %s lack writes that are in the journal: boot the guest and shut it "
+		"down; or, to lose them, delete %s.disks in state_dir there",
+		m->node.name, r->ctl->vm);
+	return CTL_REFUSED;
 }
 
 /* The journal of a node of the newest ticket may hold writes that clients saw confirmed. */
@@ -124,16 +156,10 @@ static enum ctl_exit stop_all(struct removal *r, char *err, size_t err_bytes)
 	for (unsigned int i = 0; i < members; i++)
 		if (is_ahead[i] && last_holder_includes(&r->last, g->member[i].node.name))
 			unwritten = &g->member[i];
-	if (unwritten == NULL)
-		return CTL_DONE;
-	set_err(err, err_bytes, -EBUSY,
-		"the disks on %s lack writes that are in the journal: boot the guest and shut it "
-		"down; or, to lose them, delete %s.disks in state_dir there",
-		unwritten->node.name, r->ctl->vm);
-	return CTL_REFUSED;
+	return unwritten == NULL ? CTL_DONE : refuse_unwritten(r, unwritten, err, err_bytes);
 }
 
-static enum ctl_exit step_all(struct removal *r, const char *name, char *err, size_t err_bytes)
+static enum ctl_exit step_others(struct removal *r, const char *name, char *err, size_t err_bytes)
 {
 	struct node_group *g = r->group;
 	enum ctl_exit x = CTL_DONE;
@@ -141,7 +167,25 @@ static enum ctl_exit step_all(struct removal *r, const char *name, char *err, si
 	for (struct node_member *m = g->member; x == CTL_DONE && m < g->member + g->members; m++)
 		if (m != g->self)
 			x = step(r, m, name, NULL, err, err_bytes);
-	return x == CTL_DONE ? step(r, g->self, name, NULL, err, err_bytes) : x;
+	return x;
+}
+
+/* One with a `vm` line does.  The nodes' own witnesses are not asked: they go with their nodes. */
+static bool a_witness_keeps_register(const struct removal *r)
+{
+	const struct vm_config *c = r->group->self->conf.cfg;
+	struct witness_errors e;
+	struct witness_list list;
+	bool keeps = false;
+
+	if (c == NULL || c->witnesses == 0)
+		return false;
+	witness_list_read(&list, c, NULL);
+	list.n = c->witnesses;
+	witnesses_forget(c, &list, &e);
+	for (unsigned int i = 0; i < list.n; i++)
+		keeps |= e.why[i][0] != '\0';
+	return keeps;
 }
 
 /* A register that stays is listed. */
@@ -167,14 +211,28 @@ static void tell_witnesses(struct removal *r)
 	}
 }
 
+static void print_nodes(const struct removal *r)
+{
+	if (r->last.self_is_leftover) {
+		printf("%s: remove: done for what %s had of an earlier VM; today's %s is unchanged\n",
+		       r->ctl->vm, r->group->self->node.name, r->ctl->vm);
+		return;
+	}
+	printf("%s: remove: done on", r->ctl->vm);
+	for (size_t i = 0; i < r->group->members; i++)
+		printf("%s %s", i > 0 ? "," : "", r->group->member[i].node.name);
+	printf("%s\n", r->cluster.resource[0] != '\0' ? ", and in the cluster" : "");
+}
+
 static void print_result(const struct removal *r)
 {
-	const char *resource = r->cluster.resource;
-	const bool is_known = r->last.holder[0] != '\0' && !r->last.is_tied &&
+	const bool is_leftover = r->last.self_is_leftover;
+	const bool is_known = !is_leftover && r->last.holder[0] != '\0' && !r->last.is_tied &&
 			      r->last.rival[0] == '\0' && r->last.unasked[0] == '\0';
 	const char *ran_last = is_known ? r->last.holder : NULL;
-	json_t *j = json_pack("{s:b, s:s, s:s, s:s?, s:O}", "ok", 1, "vm", r->ctl->vm, "resource",
-			      resource, "ran_last", ran_last, "left", r->left);
+	json_t *j = json_pack("{s:b, s:s, s:s, s:s?, s:O, s:b}", "ok", 1, "vm", r->ctl->vm,
+			      "resource", is_leftover ? "" : r->cluster.resource, "ran_last",
+			      ran_last, "left", r->left, "leftover", is_leftover);
 	json_t *file;
 	size_t i;
 
@@ -183,13 +241,12 @@ static void print_result(const struct removal *r)
 	json_decref(j);
 	if (r->ctl->json)
 		return;
-	printf("%s: remove: done on", r->ctl->vm);
-	for (i = 0; i < r->group->members; i++)
-		printf("%s %s", i > 0 ? "," : "", r->group->member[i].node.name);
-	printf("%s\n", *resource != '\0' ? ", and in the cluster" : "");
+	print_nodes(r);
 	json_array_foreach(r->left, i, file)
 		printf("Left on %s: %s (%s)\n", show_str(file, "node"), show_str(file, "path"),
 		       show_str(file, "what"));
+	if (is_leftover)
+		return;
 	if (ran_last != NULL && json_array_size(r->left) > 0)
 		printf("The guest ran last on %s, so the disks there are the newest.\n", ran_last);
 	else if (r->last.rival[0] != '\0')
@@ -211,28 +268,81 @@ static int drop_empty_property_set(struct cluster *c, char *err, size_t err_byte
 			  err, err_bytes);
 }
 
-static enum ctl_exit remove_all(struct removal *r, char *err, size_t err_bytes)
+static int remove_from_cluster(struct removal *r, char *err, size_t err_bytes)
 {
+	const struct ticket mark = { .generation = r->next_vm_id * GENERATIONS_PER_VM };
+	const bool marks = r->next_vm_id != 0 && r->cluster.resource[0] != '\0';
+	int rc = cluster_remove(&r->cluster, err, err_bytes);
+
+	if (rc == 0 && marks)
+		rc = cluster_record_ticket(r->ctl->vm, &mark, err, err_bytes);
+	if (rc == 0)
+		rc = drop_empty_property_set(&r->cluster, err, err_bytes);
+	return rc < 0 ? rc : witness_guard_release(r->ctl, err, err_bytes);
+}
+
+/* The resource, the register and the other nodes are the new VM's.  So is the configuration here, if
+ * another node accepts its key. */
+static enum ctl_exit remove_leftover(struct removal *r, char *err, size_t err_bytes)
+{
+	struct node_member *self = r->group->self;
+	json_t *reply = nullptr;
+	enum ctl_exit x = step(r, self, "stop", &reply, err, err_bytes);
+
+	if (x == CTL_DONE && json_is_true(json_object_get(reply, "unwritten")))
+		x = refuse_unwritten(r, self, err, err_bytes);
+	json_decref(reply);
+	r->next_vm_id = r->last.vm_id;
+	if (x == CTL_DONE)
+		x = step(r, self, "state", nullptr, err, err_bytes);
+	if (x == CTL_DONE && r->group->members == 1)
+		x = step(r, self, "config", nullptr, err, err_bytes);
+	return x;
+}
+
+static enum ctl_exit remove_everywhere(struct removal *r, char *err, size_t err_bytes)
+{
+	struct node_member *self = r->group->self;
 	enum ctl_exit x;
 
-	if (cluster_open_vm(&r->cluster, r->ctl->vm, err, err_bytes) < 0 ||
-	    ctl_check_stopped(r->group, &r->cluster, err, err_bytes) < 0)
+	if (a_witness_keeps_register(r) || r->group->absent > 0 || r->last.vm_id != 0)
+		r->next_vm_id = r->last.vm_id + 1;
+	if (remove_from_cluster(r, err, err_bytes) < 0)
 		return CTL_REFUSED;
-	x = stop_all(r, err, err_bytes);
-	if (x == CTL_DONE && (cluster_remove(&r->cluster, err, err_bytes) < 0 ||
-			      drop_empty_property_set(&r->cluster, err, err_bytes) < 0 ||
-			      witness_guard_release(r->ctl, err, err_bytes) < 0))
-		x = CTL_REFUSED;
+	/* This node first: the others' marks would make a repeated command take it for a leftover. */
+	x = step(r, self, "state", nullptr, err, err_bytes);
 	if (x == CTL_DONE)
-		x = step_all(r, "state", err, err_bytes);
+		x = step_others(r, "state", err, err_bytes);
 	if (x == CTL_DONE)
-		x = step_all(r, "config", err, err_bytes);
-	if (x != CTL_DONE)
-		return x;
-	tell_witnesses(r);
-	if (!r->ctl->quiet)
+		x = step_others(r, "config", err, err_bytes);
+	if (x == CTL_DONE)
+		x = step(r, self, "config", nullptr, err, err_bytes);
+	if (x == CTL_DONE)
+		tell_witnesses(r);
+	return x;
+}
+
+/* The witnesses are asked only when no guest is known to run. */
+static enum ctl_exit remove_all(struct removal *r, char *err, size_t err_bytes)
+{
+	enum ctl_exit x = CTL_DONE;
+
+	if (cluster_open_vm(&r->cluster, r->ctl->vm, err, err_bytes) < 0 ||
+	    ctl_check_resource(r->ctl, &r->cluster, err, err_bytes) < 0)
+		return CTL_REFUSED;
+	glance(r);
+	if (!r->last.self_is_leftover) {
+		if (ctl_check_stopped(r->group, &r->cluster, err, err_bytes) < 0)
+			return CTL_REFUSED;
+		x = stop_all(r, err, err_bytes);
+	}
+	if (x == CTL_DONE && r->last.self_is_leftover)
+		x = remove_leftover(r, err, err_bytes);
+	else if (x == CTL_DONE)
+		x = remove_everywhere(r, err, err_bytes);
+	if (x == CTL_DONE && !r->ctl->quiet)
 		print_result(r);
-	return CTL_DONE;
+	return x;
 }
 
 enum ctl_exit ctl_remove(const struct ctl *ctl, char *err, size_t err_bytes)

@@ -12,7 +12,7 @@
 
 #include "archive.h"
 #include "disk_match.h"
-#include "last_holder.h"
+#include "last_inquiry.h"
 #include "remusctl_images.h"
 
 /* What order_check() has planned for order_record(). */

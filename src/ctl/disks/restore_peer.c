@@ -135,7 +135,7 @@ static int judge(struct restore *r, const char *peer, const struct disk_summary 
 		snprintf(r->elsewhere, sizeof(r->elsewhere), "%.*s", VM_NAME_MAX, peer);
 		return set_err(ERR(r), -EREMOTE, "the other disks here are older than %s's", peer);
 	}
-	if (lineage_includes(&here->lineage, &there->lineage))
+	if (!disks_may_lack_writes(here, there))
 		return 0;
 	return set_err(
 		ERR(r), -ESTALE,

@@ -8,13 +8,12 @@
  * takes a new ticket, as a boot would: in the register, in its own file, and in the cluster.  The command is
  * refused if order_check() foresees that one of these steps cannot be done, and fails if one is not.
  */
-#include <inttypes.h>
-
 #include "cluster_tool.h"
 #include "node_group.h"
 #include "node_remove.h"
 #include "register_round.h"
 #include "restore.h"
+#include "ticket_json.h"
 #include "util.h"
 
 /* Without the register, nobody knows how far a lost node has counted.  Its ticket must not be the newer one
@@ -45,7 +44,7 @@ static int tell_node(struct node_group *g, const char *node, const char *than, c
 
 /* ---- before ---- */
 
-static bool leaves_out_a_node(const struct last_facts *f)
+static bool leaves_out_a_node(const struct holder_facts *f)
 {
 	for (const struct node_ticket *n = f->node; n < f->node + f->nodes; n++)
 		if (n->is_left_out)
@@ -68,7 +67,7 @@ static bool needs_ticket(const struct restore *r, const struct last_inquiry *q)
 		 strcmp(q->last.holder, self->name) != 0);
 }
 
-static int check_nodes(const struct restore *r, struct node_group *g, const struct last_facts *f)
+static int check_nodes(const struct restore *r, struct node_group *g, const struct holder_facts *f)
 {
 	char why[600];
 
@@ -119,11 +118,15 @@ int order_check(struct restore *r, struct node_group *g, const struct last_inqui
 {
 	const bool has_authority = q->facts.uses_witnesses || cluster != CLUSTER_LACKS_VM;
 	const bool is_uncertain = leaves_out_a_node(&q->facts) && !q->facts.has_register;
-	int rc = order_reaches_nodes(r->ctl) ? check_nodes(r, g, &q->facts) : 0;
+	int rc;
 
+	if (q->last.self_is_leftover)
+		return set_err(ERR(r), -ESTALE, LEFTOVER_ADVICE, q->facts.node[0].name);
+	rc = order_reaches_nodes(r->ctl) ? check_nodes(r, g, &q->facts) : 0;
 	r->order = (struct disks_order){
 		.takes_ticket = has_authority && needs_ticket(r, q),
-		.above = q->last.generation + (is_uncertain ? GENERATION_LEAP : 0),
+		.above = max_u64(q->last.generation, q->last.vm_id * GENERATIONS_PER_VM) +
+			 (is_uncertain ? GENERATION_LEAP : 0),
 		.by_minority = !q->facts.has_register,
 		.in_cluster = cluster == CLUSTER_ANSWERS,
 	};
@@ -160,19 +163,6 @@ static int take_in_register(const struct restore *r, struct ticket *t, char *why
 	return 0;
 }
 
-/* In the form of agent_record_ticket(). */
-static int take_in_cluster(const char *vm, const struct ticket *t, char *why, size_t why_bytes)
-{
-	char name[VM_NAME_MAX + 16], text[TICKET_STR_MAX], value[TICKET_STR_MAX + 24];
-
-	snprintf(name, sizeof(name), "remus-%s-ticket", vm);
-	snprintf(value, sizeof(value), "%" PRIu64 " %s", t->generation,
-		 ticket_to_str(t, text, sizeof(text)));
-	return cluster_do(ARGS("crm_attribute", "--type", "crm_config", "--set-name", "remus",
-			       "--name", name, "--update", value),
-			  why, why_bytes);
-}
-
 static int take_ticket(const struct restore *r, const char *self, char *why, size_t why_bytes)
 {
 	struct ticket t = { .generation = r->order.above + 1, .state = TICKET_ALONE };
@@ -187,7 +177,7 @@ static int take_ticket(const struct restore *r, const char *self, char *why, siz
 	if (rc == 0)
 		rc = ticket_store(&t, node_ticket_path(r->cfg, path), why, why_bytes);
 	if (rc == 0 && r->order.in_cluster)
-		rc = take_in_cluster(r->ctl->vm, &t, why, why_bytes);
+		rc = cluster_record_ticket(r->ctl->vm, &t, why, why_bytes);
 	return rc;
 }
 

@@ -81,7 +81,7 @@ static uint64_t ask_for_checkpoint(const struct source *s, const json_t *status)
 	json_t *reply = NULL;
 	char why[512] = "";
 
-	if (!on_backup && status_view(status).state != SEEN_PROTECTED)
+	if (!on_backup && !status_view(status).is_protected)
 		return 0;
 	if (on_backup && !ctl_is_served(ctl.config_dir))
 		return epoch;

@@ -29,7 +29,7 @@ static enum ctl_exit ask_remusd(const struct ctl *ctl, uint32_t *interval_ms, ch
 		why = "only QEMU guests can be measured";
 	else if (status_view(status).role != SEEN_PRIMARY)
 		why = "the guest does not run on this node: run estimate where it does";
-	else if (status_view(status).state == SEEN_PROTECTED)
+	else if (status_view(status).is_protected)
 		why = "it is protected already: 'remusctl status' shows the actual cost";
 	else if (!json_is_true(json_object_get(status, "interval_auto")) &&
 		 ms >= VM_INTERVAL_MS_MIN)

@@ -7,6 +7,7 @@
 #include <sys/random.h>
 
 #include "node_roster.h"
+#include "survival.h"
 #include "util.h"
 
 #define REPLY_MS 5000 /* after the node's own wait */
@@ -164,20 +165,19 @@ struct node_member *node_group_member(struct node_group *g, const char *name)
 	return NULL;
 }
 
-static bool is_primary(const struct node_member *m)
-{
-	return status_view(m->status).role == SEEN_PRIMARY;
-}
-
 struct node_member *node_group_primary(struct node_group *g)
 {
 	struct node_member *found = NULL;
+	struct status_view latest = {};
 
-	for (struct node_member *m = g->member; m < g->member + g->members; m++)
-		if (is_primary(m) &&
-		    (found == NULL ||
-		     show_num(m->status, "generation") > show_num(found->status, "generation")))
+	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
+		const struct status_view v = status_view(m->status);
+
+		if (survival_is_later_primary(&v, &latest)) {
 			found = m;
+			latest = v;
+		}
+	}
 	return found;
 }
 
@@ -212,7 +212,8 @@ static enum ctl_exit reload_all(struct node_group *g, bool restart, char *err, s
 		     x != CTL_REFUSED && m < g->member + g->members; m++) {
 			if (pass == ASK_ALL)
 				x = refresh(g, m, why, sizeof(why));
-			else if (m->status != NULL && is_primary(m) == (pass == RELOAD_PRIMARIES))
+			else if (m->status != NULL && (status_view(m->status).role ==
+						       SEEN_PRIMARY) == (pass == RELOAD_PRIMARIES))
 				x = node_group_ask(g, m,
 						   json_pack("{s:s, s:b}", "cmd", "reload",
 							     "restart", restart),

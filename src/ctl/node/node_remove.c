@@ -19,10 +19,12 @@
 #include "journal.h"
 #include "kept.h"
 #include "key_file.h"
+#include "last_inquiry.h"
 #include "lineage.h"
 #include "owner_lock.h"
 #include "remusctl.h"
 #include "ticket.h"
+#include "ticket_json.h"
 #include "undo.h"
 #include "util.h"
 #include "view_marker.h"
@@ -38,6 +40,7 @@ struct removal {
 	json_t *reply, *left;
 	char *err;
 	size_t err_bytes;
+	bool erases; /* the files may have guest data */
 };
 
 bool node_has_remusd(const char *vm)
@@ -143,25 +146,41 @@ static int stop_remusd(const struct removal *r)
 	return x == CTL_DONE ? 0 : -EIO;
 }
 
-/* A journal that cannot be read counts as ahead. */
-static bool journal_is_ahead(const struct vm_config *c)
+/* A file of the store that cannot be read counts as one that `has_content`. */
+static bool store_file_has(const struct vm_config *c, const char *name,
+			   bool (*has_content)(const struct store_file *file, uint64_t bytes))
 {
 	struct disk_file file = { .fd = -1 };
-	struct journal *j = NULL;
 	char path[PATH_MAX];
-	bool ahead;
+	bool has;
 
-	snprintf(path, sizeof(path), "%s/%s.disks/journal", c->state_dir, c->name);
+	snprintf(path, sizeof(path), "%s/%s.disks/%s", c->state_dir, c->name, name);
 	file.fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (file.fd < 0)
 		return errno != ENOENT;
-	ahead = disk_file_measure(&file) < 0 ||
-		journal_open(&j, &(struct store_file){ &disk_file_ops, &file }, file.bytes, 0) <
-			0 ||
-		!journal_empty(j);
-	journal_close(j);
+	has = disk_file_measure(&file) < 0 ||
+	      has_content(&(struct store_file){ &disk_file_ops, &file }, file.bytes);
 	close(file.fd);
-	return ahead;
+	return has;
+}
+
+static bool has_writes(const struct store_file *file, uint64_t bytes)
+{
+	struct journal *j = NULL;
+	const bool has = journal_open(&j, file, bytes, 0) < 0 || !journal_empty(j);
+
+	journal_close(j);
+	return has;
+}
+
+static bool has_older_blocks(const struct store_file *file, uint64_t bytes)
+{
+	const struct undo_config log = { .file = *file, .file_bytes = bytes };
+	struct undo *u = NULL;
+	const bool has = undo_open(&u, &log) < 0 || undo_older(u) != NULL;
+
+	undo_close(u);
+	return has;
 }
 
 /* Disks that no store has opened are new, and get no journal just for this. */
@@ -205,27 +224,6 @@ static int reply_summary(const struct removal *r)
 	return 0;
 }
 
-/* A log that cannot be read counts as one. */
-static bool has_undo_log(const struct vm_config *c)
-{
-	struct disk_file file = { .fd = -1 };
-	struct undo_config log = { .file = { &disk_file_ops, &file } };
-	struct undo *u = NULL;
-	char path[PATH_MAX];
-	bool has;
-
-	snprintf(path, sizeof(path), "%s/%s.disks/undo", c->state_dir, c->name);
-	file.fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (file.fd < 0)
-		return errno != ENOENT;
-	has = disk_file_measure(&file) < 0;
-	log.file_bytes = file.bytes;
-	has = has || undo_open(&u, &log) < 0 || undo_older(u) != NULL;
-	undo_close(u);
-	close(file.fd);
-	return has;
-}
-
 /* The blocks that a cut resync has replaced would go with the state directory.  Other disks are not
  * opened: after an export libvirt has them. */
 static int bring_back_disks(const struct removal *r)
@@ -233,7 +231,7 @@ static int bring_back_disks(const struct removal *r)
 	struct disk_summary unused;
 	int rc;
 
-	if (!has_undo_log(r->cfg[0]))
+	if (!store_file_has(r->cfg[0], "undo", has_older_blocks))
 		return 0;
 	rc = summarize(r, &unused);
 	return rc == -ENOENT ? 0 : rc; /* the disks are gone */
@@ -251,15 +249,15 @@ static int step_stop(const struct removal *r, bool with_disks)
 	fd = lock_out_remusd(r, STOP_MS);
 	if (fd < 0)
 		return fd;
-	snprintf(path, sizeof(path), "%s/%s.ticket", c->state_dir, c->name);
-	if (ticket_load(&t, path, ignored, sizeof(ignored)) == 0) {
+	if (ticket_load(&t, node_ticket_path(c, path), ignored, sizeof(ignored)) == 0) {
 		json_object_set_new(r->reply, "generation", json_integer((json_int_t)t.generation));
 		json_object_set_new(r->reply, "ticket", json_integer(t.state));
 		json_object_set_new(r->reply, "holder", json_string(t.holder));
 	}
 	if (c->stored > 0 && !c->shared)
 		rc = with_disks ? reply_summary(r) : bring_back_disks(r);
-	if (json_object_set_new(r->reply, "unwritten", json_boolean(journal_is_ahead(c))) < 0)
+	if (json_object_set_new(r->reply, "unwritten",
+				json_boolean(store_file_has(c, "journal", has_writes))) < 0)
 		rc = set_err(r->err, r->err_bytes, -ENOMEM, "out of memory");
 	close(fd);
 	return rc;
@@ -333,7 +331,7 @@ static int remove_path(const struct removal *r, const char *path, unsigned int d
 		return 0;
 	if (lstat(path, &st) == 0 && S_ISDIR(st.st_mode) && depth < DEPTH_MAX)
 		rc = remove_entries(r, path, depth);
-	else if (strstr(path, ".disks/") != NULL && (rc = file_erase_path(path)) < 0)
+	else if (r->erases && (rc = file_erase_path(path)) < 0)
 		return set_err(r->err, r->err_bytes, -EIO, "cannot erase %s: %s", path,
 			       strerror(-rc));
 	if (rc < 0 || remove(path) == 0 || errno == ENOENT)
@@ -396,21 +394,24 @@ static int sweep(const struct removal *r, const char *path, const char *prefix,
 static int remove_state(const struct removal *r, const struct vm_config *c,
 			const struct discard_permit *permit)
 {
-	static const char *const state[] = {
-		"ticket", "disks", "history", "older", "alerted", NULL
-	};
+	static const char *const store[] = { "disks", NULL };
+	static const char *const state[] = { "ticket", "history", "older", "alerted", NULL };
 	static const char *const ram[] = { "kept", "ram", NULL };
 	static const char *const run[] = { "lock",	"store",  "link",    "nbd",	"qemu",
 					   "copy",	"again",  "console", "resumed", "firmware",
 					   "addresses", "alerts", NULL };
 	bool mixed = node_same_file(c->run_dir, c->state_dir) ||
 		     node_same_file(c->run_dir, r->files->dir);
+	struct removal erasing = *r;
 	int rc;
 
 	if (!discard_allowed(permit, COPY_PRESERVED))
 		return set_err(r->err, r->err_bytes, -EBUSY, "%s",
 			       node_remove_obstacle(NULL, true));
-	rc = sweep(r, c->state_dir, "", state);
+	erasing.erases = true;
+	rc = sweep(&erasing, c->state_dir, "", store);
+	if (rc == 0)
+		rc = sweep(r, c->state_dir, "", state);
 	if (rc == 0)
 		rc = sweep(r, c->ram_dir, "remus-", ram);
 	if (rc == 0)
@@ -462,8 +463,9 @@ static int disable_unit(const struct removal *r)
 	return 0;
 }
 
-static int step_state(const struct removal *r)
+static int step_state(const struct removal *r, uint64_t next_vm_id)
 {
+	char path[PATH_MAX];
 	/* The unit and the agent do not belong to a VM of another directory. */
 	bool installed = node_same_file(r->files->dir, REMUS_CONFDIR);
 	int fd = lock_out_remusd(r, 0), rc = fd < 0 ? fd : 0;
@@ -477,6 +479,9 @@ static int step_state(const struct removal *r)
 		rc = remove_state(r, r->cfg[i], &permit);
 		list_images(r, r->cfg[i]);
 	}
+	if (rc == 0 && next_vm_id != 0 && access(r->cfg[0]->state_dir, F_OK) == 0)
+		rc = ticket_mark_removed(next_vm_id, node_ticket_path(r->cfg[0], path), r->err,
+					 r->err_bytes);
 	if (rc == 0 && installed)
 		rc = sweep(r, AGENT_DIR, "", NULL);
 	if (fd >= 0)
@@ -535,9 +540,9 @@ static int step_config(const struct removal *r)
 }
 
 int node_remove(const struct node_files *f, const struct vm_config *const cfg[2], const char *step,
-		json_t *reply, char *err, size_t err_bytes)
+		uint64_t next_vm_id, json_t *reply, char *err, size_t err_bytes)
 {
-	struct removal r = { f, cfg, reply, json_object(), err, err_bytes };
+	struct removal r = { f, cfg, reply, json_object(), err, err_bytes, false };
 
 	if (json_object_set_new(reply, "left", r.left) < 0)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
@@ -551,7 +556,7 @@ int node_remove(const struct node_files *f, const struct vm_config *const cfg[2]
 	if (strcmp(step, "disks") == 0)
 		return step_stop(&r, true);
 	if (strcmp(step, "state") == 0)
-		return step_state(&r);
+		return step_state(&r, next_vm_id);
 	if (strcmp(step, "config") == 0)
 		return step_config(&r);
 	return set_err(err, err_bytes, -ENOSYS, "remove has no step '%.40s'", step);

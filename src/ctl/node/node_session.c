@@ -134,7 +134,8 @@ static int op_remove(struct node_call *c)
 {
 	const struct vm_config *const cfg[2] = { c->conf.cfg, c->next.cfg };
 
-	return node_remove(c->files, cfg, show_str(c->request, "step"), c->reply, c->err,
+	return node_remove(c->files, cfg, show_str(c->request, "step"),
+			   (uint64_t)show_num(c->request, "next_vm_id"), c->reply, c->err,
 			   sizeof(c->err));
 }
 

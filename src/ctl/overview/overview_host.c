@@ -32,6 +32,7 @@ static const char *const members[] = {
 	"unfit",
 	"generation",
 	"ticket",
+	"untried",
 	"ticket_leads",
 	"witnesses",
 	"waits_for",

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* overview_judge.c - from the reports to the verdict; see overview.h.  Only a remusd's own word makes
- * a VM protected, never Pacemaker's attribute, which outlasts its node. */
+/* overview_judge.c - from the reports to the verdict; see overview.h.  It puts the
+ * answers of survival.h into words. */
 #include <stdlib.h>
 
 #include "overview.h"
+#include "survival.h"
 #include "text_pool.h"
 #include "util.h"
 
@@ -185,7 +186,7 @@ static struct evidence gather(struct judge *j, const char *vm)
 	json_array_foreach(j->hosts, i, host) {
 		const char *name = show_str(host, "host");
 		const json_t *s = status_on(j, name, vm);
-		const struct status_view v = status_view(s);
+		const struct status_view v = status_view(s), primary = status_view(e.primary);
 
 		if (has(s, "error"))
 			e.doubt = TEXT(j, "on %s: %s", name, show_str(s, "error"));
@@ -193,8 +194,7 @@ static struct evidence gather(struct judge *j, const char *vm)
 			e.doubt = TEXT(j, "%s does not respond", name);
 		else if (flag(s, "guest_starts") || v.state == SEEN_FAILED)
 			e.other = s;
-		else if (v.runs_guest &&
-			 show_num(s, "generation") >= show_num(e.primary, "generation"))
+		else if (survival_is_later_primary(&v, &primary))
 			e.primary = s;
 		else if (v.state == SEEN_STANDBY && !flag(e.backup, "link_up"))
 			e.backup = s;
@@ -275,37 +275,49 @@ static const char *why_unprotected(struct judge *j, const json_t *primary)
 static void judge_failover(struct judge *j, const struct evidence *e, const json_t *status,
 			   struct finding *f)
 {
-	const struct status_view v = status_view(status);
-	const json_t *pacemaker = j->f->pacemaker;
-	const char *obstacle = show_str(pacemaker, "obstacle");
+	const json_t *pacemaker = j->f->pacemaker, *hosts = json_object_get(pacemaker, "hosts");
+	const struct failover_facts facts = {
+		.node = status_view(status),
+		.witnesses_start_it = flag(status, "ticket_leads"),
+		.cluster_is_silent = has(pacemaker, "error"),
+		.has_resource = e->resource != NULL,
+		.is_unmanaged = flag(e->resource, "unmanaged") ||
+				same(show_str(hosts, f->primary), "maintenance") ||
+				same(show_str(hosts, f->backup), "maintenance"),
+		.cluster_has_obstacle = has(pacemaker, "obstacle"),
+	};
 
 	f->state = "protected";
-	f->survives = "yes";
-	if (flag(status, "ticket_leads") && v.witnesses == SEEN_REACHED)
-		return;
 	f->survives = "no";
 	f->next = "see 'pcs status' and 'remusctl doctor'";
-	if (v.witnesses == SEEN_LOST) {
-		f->why = "no majority of the witnesses responds";
-		f->next = TEXT(j, "see 'remusctl witness %s'", e->name);
-	} else if (has(pacemaker, "error")) {
-		f->survives = "unknown";
-		f->why = "its failover needs Pacemaker, which does not answer";
-	} else if (e->resource == NULL) {
-		f->why = "nothing starts a failover: it has no resource in Pacemaker";
-		f->next = TEXT(j, "run 'remusctl adopt %s'", e->name);
-	} else if (flag(e->resource, "unmanaged") ||
-		   same(show_str(json_object_get(pacemaker, "hosts"), f->primary), "maintenance") ||
-		   same(show_str(json_object_get(pacemaker, "hosts"), f->backup), "maintenance")) {
-		f->why = "its failover needs Pacemaker, which has it in maintenance or unmanaged";
-		f->next = "end the maintenance";
-	} else if (*obstacle != '\0') {
-		f->why = TEXT(j, "its failover needs Pacemaker, but %s", obstacle);
-		if (cluster_advice(j) != NULL)
-			f->next = cluster_advice(j);
-	} else {
+	switch (survival_failover(&facts)) {
+	case FAILOVER_BY_WITNESSES:
+	case FAILOVER_BY_CLUSTER:
 		f->survives = "yes";
 		f->next = "";
+		break;
+	case FAILOVER_UNKNOWN:
+		f->survives = "unknown";
+		f->why = "its failover needs Pacemaker, which does not answer";
+		break;
+	case FAILOVER_LACKS_WITNESSES:
+		f->why = "no majority of the witnesses responds";
+		f->next = TEXT(j, "see 'remusctl witness %s'", e->name);
+		break;
+	case FAILOVER_LACKS_RESOURCE:
+		f->why = "nothing starts a failover: it has no resource in Pacemaker";
+		f->next = TEXT(j, "run 'remusctl adopt %s'", e->name);
+		break;
+	case FAILOVER_IS_UNMANAGED:
+		f->why = "its failover needs Pacemaker, which has it in maintenance or unmanaged";
+		f->next = "end the maintenance";
+		break;
+	case FAILOVER_IS_OBSTRUCTED:
+		f->why = TEXT(j, "its failover needs Pacemaker, but %s",
+			      show_str(pacemaker, "obstacle"));
+		if (cluster_advice(j) != NULL)
+			f->next = cluster_advice(j);
+		break;
 	}
 }
 
@@ -323,14 +335,16 @@ static void judge_running(struct judge *j, const struct evidence *e, struct find
 
 	f->primary = show_str(e->primary, "node");
 	f->backup = v.link_up ? peer : "";
-	if (v.state == SEEN_PROTECTED && v.link_up) {
-		/* The reports are of different moments, and the worse one may be the newer. */
-		if (e->backup != NULL && !has(e->backup, "error") &&
-		    (b.state != SEEN_STANDBY || !b.link_up || b.unfit))
-			judge_unknown(j, TEXT(j, "%s does not confirm its replica", peer), f);
-		else
-			judge_failover(j, e, e->primary, f);
+	switch (survival_protection(&v,
+				    e->backup != NULL && !has(e->backup, "error") ? &b : NULL)) {
+	case PROTECTION_HOLDS:
+		judge_failover(j, e, e->primary, f);
 		return;
+	case PROTECTION_DOUBTED:
+		judge_unknown(j, TEXT(j, "%s does not confirm its replica", peer), f);
+		return;
+	case PROTECTION_NONE:
+		break;
 	}
 	f->survives = "no";
 	f->why = why_unprotected(j, e->primary);
@@ -388,7 +402,8 @@ static struct finding judge_evidence(struct judge *j, const struct evidence *e)
 		return f;
 	}
 	f.backup = show_str(e->backup, "node");
-	if (b.link_up && !b.unfit && !flag(find(j->hosts, "host", peer), "responds")) {
+	if (survival_protection(NULL, &b) == PROTECTION_HOLDS &&
+	    !flag(find(j->hosts, "host", peer), "responds")) {
 		f.primary = peer; /* whose remusd is connected, while its remus-node is not */
 		judge_failover(j, e, e->backup, &f);
 	} else if (flag(e->resource, "disabled") && !has(e->resource, "primary")) {

@@ -184,7 +184,7 @@ int qualify_await_protection(struct qualify *q)
 	int rc;
 
 	while ((rc = qualify_command(q, q->primary, "status", &s)) == 0) {
-		bool done = status_view(s).state == SEEN_PROTECTED;
+		bool done = status_view(s).is_protected;
 
 		if (!done && now_mono_ns() >= end)
 			rc = set_err(q->err, sizeof(q->err), -ETIMEDOUT,

@@ -212,7 +212,7 @@ static bool report_cost(struct qualify *q)
 		return false;
 	ack = show_num2(s, "ack_us", "p50");
 	interval_us = show_num(s, "interval_ms") * 1000;
-	report(q, status_view(s).state == SEEN_PROTECTED ? PASSED : FAILED, "checkpoints",
+	report(q, status_view(s).is_protected ? PASSED : FAILED, "checkpoints",
 	       "%s, tracker %s; pause %s, p99 %s; a reply waits %s, or %s with auto%s%s",
 	       show_str(s, "state"), show_str(s, "tracker"),
 	       show_us(show_num2(s, "pause_us", "p50"), a, sizeof(a)),

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "config_value.h"
+#include "survival.h"
 #include "util.h"
 
 #define ASK_MS 3000
@@ -42,7 +43,16 @@ static bool take_status(json_t *vm, const json_t *status)
 		take_primary(vm, status);
 		return true;
 	}
-	return v.role == SEEN_BACKUP && v.state == SEEN_STANDBY && v.link_up && !v.unfit;
+	return survival_protection(nullptr, &v) == PROTECTION_HOLDS;
+}
+
+static bool is_doubted_by_backup(struct node_group *g, const json_t *primary)
+{
+	const struct node_member *peer = node_group_member(g, show_str(primary, "peer"));
+	const json_t *backup = peer != nullptr ? peer->status : nullptr;
+	const struct status_view p = status_view(primary), b = status_view(backup);
+
+	return survival_protection(&p, backup != nullptr ? &b : nullptr) == PROTECTION_DOUBTED;
 }
 
 static void note_silent(struct confirmation *c, struct node_group *g)
@@ -86,6 +96,10 @@ static void ask_nodes(struct confirmation *c, const struct ctl *ctl, json_t *vm,
 	for (struct node_member *m = g->member; !is_confirmed && m < g->member + g->members; m++)
 		is_confirmed = take_status(vm, m->status);
 	unreached = json_string_value(json_array_get(g->unreached, 0));
+	if (primary != NULL && is_doubted_by_backup(g, primary->status)) {
+		is_confirmed = false;
+		unreached = "its backup does not confirm the replica";
+	}
 	if (unreached == NULL)
 		unreached = "neither its primary nor a connected backup responds";
 	if (!is_confirmed)

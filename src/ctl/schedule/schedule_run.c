@@ -54,7 +54,7 @@ static bool is_my_turn(const struct ctl *ctl, struct look *l)
 	is = source_is_current(ctl, l->cfg, status) &&
 	     schedule_is_my_turn(&l->plan, &l->state,
 				 !l->cfg->shared && status_view(status).role == SEEN_PRIMARY &&
-					 status_view(status).state == SEEN_PROTECTED,
+					 status_view(status).is_protected,
 				 l->now) &&
 	     !(l->plan.quiesce && status_view(status).state == SEEN_STANDBY);
 	json_decref(status);

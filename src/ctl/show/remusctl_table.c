@@ -43,7 +43,7 @@ static void tell_primary(struct row *r, const json_t *s)
 	const struct status_view v = status_view(s);
 
 	put(r, HERE, v.guest_sleeps ? PAINT_BUSY : PAINT_GOOD, v.guest_sleeps ? "asleep" : "running");
-	if (v.state == SEEN_PROTECTED)
+	if (v.is_protected)
 		put(r, PROTECTION, PAINT_GOOD, "protected");
 	else if (v.output_waits)
 		put(r, PROTECTION, PAINT_BAD, "lost, output waits");

@@ -4,6 +4,7 @@
 #include "cluster_fencing.h"
 #include "cluster_tool.h"
 #include "remusctl.h"
+#include "survival.h"
 #include "util.h"
 #include "witness_cluster.h"
 
@@ -24,14 +25,19 @@ static bool witnesses_decide(struct cib *c, const char *id, const struct vm_conf
 
 static const char *failover(bool by_witnesses, const json_t *status)
 {
-	const struct status_view v = status_view(status);
+	const struct failover_facts f = { .node = status_view(status),
+					  .witnesses_start_it = by_witnesses,
+					  .has_resource = true,
+					  .is_unmanaged = true };
+	const enum protection protection = f.node.role == SEEN_PRIMARY ?
+						   survival_protection(&f.node, nullptr) :
+						   survival_protection(nullptr, &f.node);
 
 	if (!by_witnesses)
 		return "no: it needs Pacemaker";
-	if (v.witnesses != SEEN_REACHED)
+	if (survival_failover(&f) != FAILOVER_BY_WITNESSES)
 		return "no: no majority of the witnesses responds";
-	if (v.unfit || json_is_true(json_object_get(status, "untried")) || !v.link_up ||
-	    (v.state != SEEN_PROTECTED && v.state != SEEN_STANDBY))
+	if (protection != PROTECTION_HOLDS)
 		return "no: the VM is not protected";
 	return "yes: the witnesses decide it without Pacemaker";
 }

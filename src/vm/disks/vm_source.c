@@ -417,9 +417,7 @@ static bool peer_may_be_newer(const struct vm *vm)
 	struct boot_facts f;
 
 	return vm_source_facts(vm, true, &f) && f.peer == PEER_DISKS_HEARD &&
-	       f.there.lineage.family != 0 &&
-	       (!lineage_includes(&f.here.lineage, &f.there.lineage) ||
-		disks_went_back(&f.here, &f.there));
+	       disks_may_lack_writes(&f.here, &f.there);
 }
 
 void vm_source_release(struct vm *vm, struct ipc_request *req, const json_t *args)

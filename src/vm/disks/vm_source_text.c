@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "env_calls.h"
-#include "ticket_register.h"
+#include "last_holder.h"
 #include "util.h"
 #include "vm_internal.h"
 
@@ -41,9 +41,17 @@ static enum peer_part peer_part(const struct vm *vm)
 	return PEER_HAD_NO_PART;
 }
 
+static bool peer_is_leftover(const struct vm *vm)
+{
+	return generation_is_leftover(vm->source.peer.generation,
+				      ticket_vm_id(arbiter_ticket(&vm->env)));
+}
+
 bool vm_source_facts(const struct vm *vm, bool attended, struct boot_facts *out)
 {
 	const struct disk_summary *ours = disks_summary(vm->env.disks);
+	const struct ticket *own = arbiter_ticket(&vm->env);
+	const uint64_t theirs = vm->source.peer.generation;
 	const char *source = vm->env.cfg->source;
 
 	if (ours == NULL)
@@ -57,6 +65,11 @@ bool vm_source_facts(const struct vm *vm, bool attended, struct boot_facts *out)
 				    .attended = attended,
 				    .older = vm_older_is(vm),
 				    .superseded = vm_older_than_third(vm) != NULL };
+	out->is_leftover = generation_is_leftover(own->generation, generation_vm_id(theirs));
+	if (peer_is_leftover(vm)) {
+		out->there = boot_as_foreign(&out->there);
+		out->peer_part = PEER_HAD_NO_PART;
+	}
 	out->source = source == NULL				    ? SOURCE_UNNAMED :
 		      strcmp(source, env_self(&vm->env)->name) == 0 ? SOURCE_HERE :
 		      strcmp(source, env_peer(&vm->env)->name) == 0 ? SOURCE_PEER :
@@ -165,6 +178,8 @@ static void explain(const struct vm *vm, const struct boot_facts *f, enum boot_c
 			 "the disks here are in the middle of a resync, or of a restore: start it "
 			 "where it ran last, or repeat the restore; if those disks are lost, see "
 			 "remus-troubleshooting(7)");
+	else if (f->is_leftover)
+		snprintf(why, bytes, LEFTOVER_ADVICE, env_self(&vm->env)->name);
 	else if (choice == BOOT_THERE && f->superseded)
 		snprintf(
 			why, bytes,
@@ -281,8 +296,8 @@ static bool explain_no_copy(const struct vm *vm, const struct boot_facts *f, cha
 	char both[2 * DESCRIPTION_BYTES + 2];
 
 	/* Under a running guest, a summary that says "new" predates the boot. */
-	if (f->peer != PEER_DISKS_HEARD || source->condition == DISKS_NEW ||
-	    !vm_source_is_comparable(vm) ||
+	if (f->peer != PEER_DISKS_HEARD || source->condition == DISKS_NEW || f->is_leftover ||
+	    peer_is_leftover(vm) || !vm_source_is_comparable(vm) ||
 	    disks_may_overwrite(source, here ? &f->there : &f->here) != OVERWRITE_NO)
 		return false;
 	snprintf(

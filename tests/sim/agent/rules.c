@@ -15,6 +15,7 @@
 #include "basics.h"
 #include "boot_choice.h"
 #include "fence_guard.h"
+#include "last_holder.h"
 #include "primary.h"
 #include "progress.h"
 #include "storage_proof.h"

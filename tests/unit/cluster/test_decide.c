@@ -215,7 +215,13 @@ static void boot_after_the_cluster_lost_a_ticket(void **state)
 		{ "cluster=4 alone(b);ticket=4 alone(b);tickets=a 4 alone(a)", "yes 4", NULL },
 		{ "cluster=3 alone(b);ticket=4 alone(b);tickets=a 4 alone(a)", "refuse", NULL },
 		/* Nothing was lost: the guest ended later. */
-		{ "cluster=4 none;ticket=4 alone(a);tickets=c 4 alone(a)", "yes 4", NULL },
+		{ "cluster=4 none;ticket=4 none;tickets=c 4 alone(b)", "yes 4", NULL },
+		{ "cluster=4 none;ticket=4 alone(a);tickets=c 4 alone(a)", "refuse", NULL },
+		/* The name was a removed VM's. */
+		{ "cluster=1000000000000 none;ticket=0 none;tickets=c 7 alone(c)",
+		  "yes 1000000000000", NULL },
+		{ "cluster=1000000000000 none;ticket=7 alone(b);tickets=", "refuse",
+		  "a removed VM" },
 	};
 
 	(void)state;

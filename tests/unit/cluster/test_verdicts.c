@@ -164,12 +164,10 @@ TEST(a_silent_remusd_may_hold_the_last_copy)
 
 TEST(tickets_are_compared_whole)
 {
-	struct claim newest = none;
-
 	assert_true(ra_same_ticket(PAIR(2, A, B), PAIR(2, A, B)));
 	assert_false(ra_same_ticket(PAIR(2, A, B), PAIR(3, A, B)));
 	f.node_ticket[1] = *ALONE(2, A);
-	assert_int_equal(ra_newest_ticket(&t, ALONE(2, A), &newest), A);
+	assert_int_equal(ra_newest_ticket(&t, ALONE(2, A), &none).owner, A);
 
 	f.cluster_ticket = ALONE(3, B);
 	assert_false(ra_is_behind_cluster(&t));

@@ -458,6 +458,20 @@ static void a_node_that_reaches_itself_says_so(void **state)
 	assert_non_null(strstr(r.text, "connected to itself"));
 }
 
+static void a_removed_vm_pairs_with_no_new_one(void **state)
+{
+	struct wire_hello old = hello("a", P, 7, ALONE), fresh = hello("b", B, GENERATIONS_PER_VM, NONE);
+	struct wire_refuse r;
+
+	(void)state;
+	refused(&fresh, &old, WIRE_REFUSE_VM);
+	refused(&old, &fresh, WIRE_REFUSE_VM);
+	judge(&fresh, &old, &r);
+	assert_non_null(strstr(r.text, "a has the state of a removed VM"));
+	old = hello("a", P, GENERATIONS_PER_VM + 1, ALONE);
+	assert_int_equal(judge(&fresh, &old, &r), HANDSHAKE_OK);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -480,6 +494,7 @@ int main(void)
 		cmocka_unit_test(an_unknown_machine_is_not_told),
 		cmocka_unit_test(an_old_primary_steps_down_whatever_its_machine),
 		cmocka_unit_test(a_node_that_reaches_itself_says_so),
+		cmocka_unit_test(a_removed_vm_pairs_with_no_new_one),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

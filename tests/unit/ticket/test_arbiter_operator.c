@@ -17,6 +17,7 @@
 
 #include "arbiter.h"
 #include "job.h"
+#include "ticket_json.h"
 #include "util.h"
 
 static const struct arbiter_ops *const ops = &arbiter_operator_ops;

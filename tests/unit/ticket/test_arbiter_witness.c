@@ -20,6 +20,7 @@
 #include "clock_jump.h"
 #include "job.h"
 #include "ticket_acceptor.h"
+#include "ticket_json.h"
 #include "util.h"
 #include "witness_client.h"
 #include "witness_message.h"

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "ticket.h"
+#include "ticket_json.h"
 #include "util.h"
 
 static char dir[64], file[128];

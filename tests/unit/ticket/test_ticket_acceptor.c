@@ -15,10 +15,10 @@
 #define LEASE_OVER 1011u
 #define LEASE_MAX_OVER 2021u
 
-static const struct ticket none, alone_a = { 1, TICKET_ALONE, "a", "", { "" }, false },
-			   alone_b = { 2, TICKET_ALONE, "b", "", { "" }, false },
-			   prot_ab = { 2, TICKET_PROTECTED, "a", "b", { "" }, false },
-			   none_1 = { 1, TICKET_NONE, "", "", { "" }, false };
+static const struct ticket none, alone_a = { 1, TICKET_ALONE, "a", "", { "" }, false, 0 },
+			   alone_b = { 2, TICKET_ALONE, "b", "", { "" }, false, 0 },
+			   prot_ab = { 2, TICKET_PROTECTED, "a", "b", { "" }, false, 0 },
+			   none_1 = { 1, TICKET_NONE, "", "", { "" }, false, 0 };
 
 static struct ticket_acceptor acceptor;
 static struct ticket_answer answer;

@@ -7,6 +7,7 @@
 /* after those four */
 #include <cmocka.h>
 
+#include "last_holder.h"
 #include "ticket_register.h"
 #include "witness_message.h"
 

@@ -27,9 +27,9 @@ static struct ticket_outcome outcome;
 static uint64_t now;
 static unsigned int asked[W];
 
-static const struct ticket alone_a = { 1, TICKET_ALONE, "a", "", { "" }, false },
-			   none_1 = { 1, TICKET_NONE, "", "", { "" }, false },
-			   prot_ba = { 4, TICKET_PROTECTED, "b", "a", { "" }, false };
+static const struct ticket alone_a = { 1, TICKET_ALONE, "a", "", { "" }, false, 0 },
+			   none_1 = { 1, TICKET_NONE, "", "", { "" }, false, 0 },
+			   prot_ba = { 4, TICKET_PROTECTED, "b", "a", { "" }, false, 0 };
 
 static struct ticket_proposer *open_as(const char *self)
 {
@@ -306,7 +306,7 @@ static void protection_gives_the_lease_up_at_once(void **state)
 
 static void the_value_of_the_greatest_ballot_counts(void **state)
 {
-	static const struct ticket old = { 3, TICKET_ALONE, "b", "", { "" }, false };
+	static const struct ticket old = { 3, TICKET_ALONE, "b", "", { "" }, false, 0 };
 
 	(void)state;
 	put(0, 2, &old);
@@ -323,7 +323,7 @@ static void the_value_of_the_greatest_ballot_counts(void **state)
 
 static void a_refusal_is_of_a_decided_ticket(void **state)
 {
-	static const struct ticket theirs = { 4, TICKET_ALONE, "b", "", { "" }, false };
+	static const struct ticket theirs = { 4, TICKET_ALONE, "b", "", { "" }, false, 0 };
 
 	(void)state;
 	put_all(1, &prot_ba);
@@ -405,7 +405,7 @@ static void waits_until_a_majority_would_agree(bool with_a_dead_one)
 				 .generation = 4 }), 0);
 	assert_int_equal(now - began, with_a_dead_one ? 190 : 100);
 	assert_true(ticket_equal(&outcome.value,
-				 &(struct ticket){ 4, TICKET_ALONE, "a", "", { "" }, false }));
+				 &(struct ticket){ 4, TICKET_ALONE, "a", "", { "" }, false, 0 }));
 }
 
 static void a_takeover_waits_until_a_majority_would_agree(void **state)
@@ -678,7 +678,7 @@ static void a_read_keeps_the_lease_only_of_the_same_ticket(void **state)
 static void a_promise_of_an_invalid_ticket_does_not_count(void **state)
 {
 	(void)state;
-	put_all(3, &(struct ticket){ 1, TICKET_NONE, "nobody", "", { "" }, false });
+	put_all(3, &(struct ticket){ 1, TICKET_NONE, "nobody", "", { "" }, false, 0 });
 	assert_int_equal(ask_for(TICKET_FOR_BOOT), -ETIMEDOUT);
 }
 

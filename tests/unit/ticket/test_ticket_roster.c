@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "boot_ticket.h"
 #include "ticket_acceptor.h"
 #include "ticket_proposer.h"
 

@@ -63,9 +63,9 @@ static void answered(uint64_t now)
 	evidence_probed(&e, 0, true, now - 1, now, "");
 }
 
-static const struct ticket of_alpha = { 5, TICKET_PROTECTED, "alpha", "beta", { "" }, false };
-static const struct ticket of_beta = { 5, TICKET_ALONE, "beta", "", { "" }, false };
-static const struct ticket of_nobody = { 5, TICKET_NONE, "", "", { "" }, false };
+static const struct ticket of_alpha = { 5, TICKET_PROTECTED, "alpha", "beta", { "" }, false, 0 };
+static const struct ticket of_beta = { 5, TICKET_ALONE, "beta", "", { "" }, false, 0 };
+static const struct ticket of_nobody = { 5, TICKET_NONE, "", "", { "" }, false, 0 };
 
 static void not_looked_yet_is_not_nobody(void **state)
 {

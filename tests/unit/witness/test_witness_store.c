@@ -91,7 +91,7 @@ static struct ticket_acceptor some(void)
 	a.stored.id = 7;
 	a.stored.roster.now = (struct seats){ 2, { { "w1", 7 }, { "w2", SEAT_VACANT } } };
 	a.stored.value = (struct ticket){ 3, TICKET_PROTECTED, "alpha",
-					  "beta", { "" }, false };
+					  "beta", { "" }, false, 0 };
 	return a;
 }
 

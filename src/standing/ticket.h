@@ -39,7 +39,12 @@ struct ticket {
 	/* In a node's file: witnesses have held the ticket, so an empty register is a lost one.  It is
 	 * no part of a comparison. */
 	bool witnessed;
+	/* Of a node's own ticket of generation 0; see ticket_vm_id().  It is no part of a comparison. */
+	uint64_t vm_id;
 };
+
+struct ticket ticket_make(uint64_t generation, enum ticket_state state, const char *holder,
+			  const char *backup);
 
 /* "none", "alone(a)", "protected(a,b)" */
 const char *ticket_to_str(const struct ticket *t, char *buf, size_t bytes);
@@ -51,13 +56,30 @@ int ticket_cmp(const struct ticket *a, const struct ticket *b);
  * generation as well, which is what must never be.) */
 bool ticket_equal(const struct ticket *a, const struct ticket *b);
 
-/* The file is JSON, one object.  A missing file is a TICKET_NONE of generation
- * 0 and returns 0.  A file that is there and cannot be understood is an error
- * (-EBADMSG, with a line): better no VM than a guess.  ticket_store() refuses
- * what ticket_load() would not take (-ERANGE: the generation). */
-int ticket_load(struct ticket *t, const char *path, char *err,
-		size_t err_bytes);
-int ticket_store(const struct ticket *t, const char *path, char *err,
-		 size_t err_bytes);
+/* Of a machine with more than two nodes: is `known`, a node's own ticket, of a generation that
+ * it had a part in?  Such a node must keep `none` of no other. */
+bool ticket_had_part(const struct ticket *known, const char *self);
+/* The node that ran the guest last; "another node" if the ticket does not tell. */
+const char *ticket_last_holder(const struct ticket *t);
+
+/*
+ * ---- the VM's ID ----
+ *
+ * VMs that have had the same name differ in their ID, the high part of each generation.  So the ID is
+ * wherever a ticket is: in the nodes' files, the register, the CIB and the handshake.  The first VM of a
+ * name has 0.  `remove` marks where the next one begins if anything of this one may be left.
+ */
+constexpr uint64_t GENERATIONS_PER_VM = 1'000'000'000'000;
+
+uint64_t generation_vm_id(uint64_t generation);
+/* Within its VM.  0: the guest has never run; 1: its first boot. */
+uint64_t generation_count(uint64_t generation);
+/* Is it of a VM that was removed before the one with that ID was made? */
+bool generation_is_leftover(uint64_t generation, uint64_t vm_id);
+/* Its generation, or before a first boot the one after which the VM begins. */
+uint64_t ticket_position(const struct ticket *t);
+uint64_t ticket_vm_id(const struct ticket *t);
+/* Before its first boot, a node takes the register of a removed VM for an empty one. */
+void ticket_drop_leftover(struct ticket *t, const struct ticket *own);
 
 #endif

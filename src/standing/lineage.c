@@ -93,6 +93,18 @@ bool disks_went_back(const struct disk_summary *s, const struct disk_summary *ot
 }
 
 /* Only a guest's last epoch gives both nodes an id that their last copy did not have. */
+bool disks_may_lack_writes(const struct disk_summary *s, const struct disk_summary *other)
+{
+	return other->lineage.family != 0 &&
+	       (!lineage_includes(&s->lineage, &other->lineage) || disks_went_back(s, other));
+}
+
+bool disks_are_ancestor(const struct disk_summary *s, const struct disk_summary *other)
+{
+	return lineage_includes(&other->lineage, &s->lineage) &&
+	       !lineage_includes(&s->lineage, &other->lineage);
+}
+
 bool disks_ended_in_pair(const struct disk_summary *s)
 {
 	return s->has_progress && s->progress.line.family == s->lineage.family &&

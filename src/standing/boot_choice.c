@@ -166,13 +166,25 @@ static bool may_run_unprotected(const struct boot_facts *f)
 	       !boot_may_lose_writes(f);
 }
 
+/* Their digest is not worth waiting for. */
+struct disk_summary boot_as_foreign(const struct disk_summary *s)
+{
+	return (struct disk_summary){ .condition = DISKS_NEW,
+				      .content = s->content,
+				      .files = s->files,
+				      .digest = UINT64_MAX,
+				      .bytes = s->bytes,
+				      .changed_ms = s->changed_ms,
+				      .written_ms = s->written_ms };
+}
+
 enum boot_choice boot_choose(const struct boot_facts *f)
 {
 	enum overwrite ours, theirs;
 
 	if (f->here.torn)
 		return BOOT_NEVER;
-	if (f->superseded)
+	if (f->superseded || f->is_leftover)
 		return BOOT_THERE;
 	if (f->peer != PEER_DISKS_HEARD)
 		return without_peer(f);

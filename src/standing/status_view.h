@@ -32,7 +32,9 @@ struct status_view {
 	enum { SEEN_WITNESSES_UNKNOWN, SEEN_NO_WITNESSES, SEEN_REACHED, SEEN_LOST } witnesses;
 	enum { SEEN_DISKS_UNKNOWN, SEEN_NO_DISKS, SEEN_GOOD, SEEN_FAILING, SEEN_TORN } disks;
 	enum { SEEN_SHARED_UNKNOWN, SEEN_NOT_SHARED, SEEN_PROVEN, SEEN_UNPROVEN } shared;
-	bool link_up, unfit, protection_off, last_writes_held, guest_sleeps;
+	long long generation;
+	bool link_up, unfit, untried, protection_off, last_writes_held, guest_sleeps;
+	bool is_protected; /* by the primary's word alone; survival.h hears the backup too */
 	bool runs_guest;   /* a primary that has not failed */
 	bool runs_alone;   /* SEEN_ALONE or SEEN_ACTIVE */
 	bool output_waits; /* for a backup that is not connected */

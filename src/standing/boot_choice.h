@@ -37,6 +37,7 @@ struct boot_facts {
 	bool attended;	   /* an administrator asks for it on this node, not the cluster */
 	bool older;	   /* these disks are known to lack writes that the peer had (vm_older.h) */
 	bool superseded;   /* by the restored disks of a third node */
+	bool is_leftover;  /* of a removed VM; the peer has a new one of that name */
 };
 
 enum boot_choice {
@@ -49,6 +50,8 @@ enum boot_choice {
 	BOOT_NEVER,	/* in the middle of a copy */
 };
 
+/* What the disks of a removed VM are to the next one of its name. */
+[[nodiscard]] struct disk_summary boot_as_foreign(const struct disk_summary *s);
 enum boot_choice boot_choose(const struct boot_facts *f);
 /* At a first boot, the peer's disks that are not blank; else 0.  For store_accept(). */
 [[nodiscard]] uint32_t boot_peers_content(const struct boot_facts *f);

@@ -98,6 +98,12 @@ bool disks_lost_writes(const struct disk_summary *s);
 /* The lineage of `s` includes the other's, and yet `s` lacks writes that the other has. */
 bool disks_went_back(const struct disk_summary *s, const struct disk_summary *other);
 
+/* The other's disks have had the guest, and these are not known to have all that those have. */
+[[nodiscard]] bool disks_may_lack_writes(const struct disk_summary *s,
+					 const struct disk_summary *other);
+/* The other's descend from these, and have gone on. */
+[[nodiscard]] bool disks_are_ancestor(const struct disk_summary *s, const struct disk_summary *other);
+
 /* The guest was shut down with a connected backup, and has not run on these disks since. */
 [[nodiscard]] bool disks_ended_in_pair(const struct disk_summary *s);
 

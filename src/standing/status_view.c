@@ -40,6 +40,8 @@ struct status_view status_view(const json_t *s)
 		.witnesses = PLACE(s, "witnesses", "none", "reached", "lost"),
 		.disks = PLACE(s, "disks", "none", "good", "failing", "torn"),
 		.shared = PLACE(s, "disks_shared", "no", "proven", "unproven"),
+		.generation = json_integer_value(json_object_get(s, "generation")),
+		.untried = json_is_true(json_object_get(s, "untried")),
 		.link_up = json_is_true(json_object_get(s, "link_up")),
 		.unfit = json_string_length(json_object_get(s, "unfit")) > 0,
 		.protection_off = json_is_true(json_object_get(s, "protection_off")),
@@ -48,6 +50,7 @@ struct status_view status_view(const json_t *s)
 	};
 
 	v.runs_guest = v.role == SEEN_PRIMARY && v.state != SEEN_FAILED;
+	v.is_protected = v.state == SEEN_PROTECTED && v.link_up;
 	v.runs_alone = v.state == SEEN_ALONE || v.state == SEEN_ACTIVE;
 	v.output_waits = v.role == SEEN_PRIMARY && v.state == SEEN_SYNCING && !v.link_up &&
 			 PLACE(json_object_get(s, "gate"), "state", "holding") != 0;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* last_holder.c - gathers the facts; see last_holder.h. */
-#include "last_holder.h"
+#include "last_inquiry.h"
 
 #include <libgen.h>
 
 #include "cluster_tool.h"
 #include "node_group.h"
 #include "register_round.h"
+#include "ticket_json.h"
 #include "util.h"
 
 constexpr uint32_t READ_MS = 3000;
@@ -26,6 +26,8 @@ int node_op_ticket(struct node_call *c)
 	if (rc == 0)
 		rc = node_put(c, "generation", json_integer((json_int_t)t.generation));
 	if (rc == 0)
+		rc = node_put(c, "vm_id", json_integer((json_int_t)ticket_vm_id(&t)));
+	if (rc == 0)
 		rc = node_put(c, "ticket", json_integer(t.state));
 	if (rc == 0)
 		rc = node_put(c, "holder", json_string(t.holder));
@@ -44,37 +46,34 @@ static bool ask_node(struct node_group *g, const char *node, struct ticket *t)
 
 	answers = answers && state >= TICKET_NONE && state <= TICKET_ALONE;
 	if (answers) {
-		*t = (struct ticket){ .generation = (uint64_t)show_num(reply, "generation"),
-				      .state = (enum ticket_state)state };
-		snprintf(t->holder, sizeof(t->holder), "%s", show_str(reply, "holder"));
-		snprintf(t->backup, sizeof(t->backup), "%s", show_str(reply, "backup"));
+		*t = ticket_make((uint64_t)show_num(reply, "generation"), (enum ticket_state)state,
+				 show_str(reply, "holder"), show_str(reply, "backup"));
+		t->vm_id = (uint64_t)show_num(reply, "vm_id");
 	}
 	json_decref(reply);
 	return answers;
 }
 
-static void ask_cluster(struct last_facts *f, struct cluster *cluster)
+static void ask_cluster(struct holder_facts *f, struct cluster *cluster)
 {
-	struct ticket *t = &f->of_cluster;
 	struct claim c;
 
 	f->has_cluster = cluster != nullptr && cluster_ticket(cluster, &c);
 	if (!f->has_cluster)
 		return;
-	*t = (struct ticket){ .generation = c.generation, .state = c.state };
-	snprintf(t->holder, sizeof(t->holder), "%s", cluster_names(cluster, c.holder));
-	snprintf(t->backup, sizeof(t->backup), "%s", cluster_names(cluster, c.backup));
+	f->of_cluster = ticket_make(c.generation, c.state, cluster_names(cluster, c.holder),
+				    cluster_names(cluster, c.backup));
 	f->has_met =
 		(cluster_nodes(cluster, NODES_MET) & cluster_named(cluster, f->node[0].name)) != 0;
 }
 
 /* Then there is no register either, and a round would wait for one in vain. */
-static bool has_surely_never_run(const struct last_facts *f)
+static bool has_surely_never_run(const struct holder_facts *f)
 {
 	for (const struct node_ticket *n = f->node; n < f->node + f->nodes; n++)
 		if (!n->answers || n->ticket.generation > 0)
 			return false;
-	return f->of_cluster.generation == 0;
+	return generation_count(f->of_cluster.generation) == 0;
 }
 
 static void ask_witnesses(struct last_inquiry *q, const struct ctl *ctl,
@@ -96,10 +95,11 @@ static void ask_witnesses(struct last_inquiry *q, const struct ctl *ctl,
 					       at > 0 ? "," : "", r.list.witness[i].name);
 }
 
-int last_holder_find(struct last_inquiry *out, const struct ctl *ctl, const struct vm_config *cfg,
-		     struct node_group *group, struct cluster *cluster, char *err, size_t err_bytes)
+int last_holder_glance(struct last_inquiry *out, const struct ctl *ctl, const struct vm_config *cfg,
+		       struct node_group *group, struct cluster *cluster, char *err,
+		       size_t err_bytes)
 {
-	struct last_facts *f = &out->facts;
+	struct holder_facts *f = &out->facts;
 	const int self = node_self(cfg);
 	char path[PATH_MAX];
 	int rc;
@@ -123,9 +123,19 @@ int last_holder_find(struct last_inquiry *out, const struct ctl *ctl, const stru
 	}
 	ask_cluster(f, cluster);
 	f->uses_witnesses = strcmp(cfg->arbiter, "operator") != 0;
-	if (f->uses_witnesses && !has_surely_never_run(f))
-		ask_witnesses(out, ctl, cfg);
 	out->last = last_holder_judge(f);
+	return rc;
+}
+
+int last_holder_find(struct last_inquiry *out, const struct ctl *ctl, const struct vm_config *cfg,
+		     struct node_group *group, struct cluster *cluster, char *err, size_t err_bytes)
+{
+	const int rc = last_holder_glance(out, ctl, cfg, group, cluster, err, err_bytes);
+
+	if (out->facts.uses_witnesses && !has_surely_never_run(&out->facts)) {
+		ask_witnesses(out, ctl, cfg);
+		out->last = last_holder_judge(&out->facts);
+	}
 	return rc;
 }
 

@@ -74,6 +74,8 @@ int export_choose(const struct vm_config *c, const struct export_node *node, uns
 {
 	int rc = 0;
 
+	if (last->self_is_leftover)
+		return set_err(err, err_bytes, -ESTALE, LEFTOVER_ADVICE, self->name);
 	if (c->stored == 0)
 		return 0;
 	if (!c->shared)
