@@ -4,10 +4,10 @@
 
 const char *alert_to_str(enum alert a)
 {
-	static const char *const words[ALERTS] = { "",	       "failover", "lost",   "regained",
-						   "silent",   "contact",  "failed", "panic",
-						   "watchdog", "repaired", "test",   "unarchived",
-						   "archived" };
+	static const char *const words[ALERTS] = { "",		 "failover", "lost",   "regained",
+						   "silent",	 "contact",  "failed", "panic",
+						   "watchdog",	 "repaired", "risk",   "test",
+						   "unarchived", "archived" };
 
 	return words[a];
 }

@@ -26,6 +26,7 @@ enum alert {
 	ALERT_PANIC,
 	ALERT_WATCHDOG,
 	ALERT_REPAIRED,
+	ALERT_RISK,
 	ALERT_TEST,
 	ALERT_UNARCHIVED, /* these two: schedule.h */
 	ALERT_ARCHIVED,

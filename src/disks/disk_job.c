@@ -9,7 +9,7 @@
 
 #include "job.h"
 
-#define OTHER_STRINGS 6 /* in copy_config() */
+#define OTHER_STRINGS 7 /* in copy_config() */
 #define ERR_BYTES (PATH_MAX + 400)
 
 struct disk_job {
@@ -50,6 +50,7 @@ static int copy_config(struct disk_job *j, const struct vm_config *c)
 	j->cfg.shared = c->shared;
 	j->cfg.state_dir = copy_string(j, c->state_dir);
 	j->cfg.run_dir = copy_string(j, c->run_dir);
+	j->cfg.unencrypted_state = copy_string(j, c->unencrypted_state);
 	j->cfg.source = copy_string(j, c->source);
 	j->cfg.qemu_binary = copy_string(j, c->qemu_binary);
 	j->cfg.firmware = copy_string(j, c->firmware);

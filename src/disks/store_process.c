@@ -197,8 +197,6 @@ static int make_argv(const struct store_process_start *s, char **argv)
 		rc |= add(argv, &n, "retained=/proc/self/fd/%d", RETAINED_FD);
 	else if (s->retained != NULL)
 		rc |= add(argv, &n, "retained=%s", s->retained);
-	if (exposes_a_disk(c))
-		rc |= add(argv, &n, "exposed=yes");
 	if (s->stale)
 		rc |= add(argv, &n, "stale=yes");
 	if (has_paused_writer(c))
@@ -276,7 +274,12 @@ static void release(struct store_process *p)
 	free(p);
 }
 
-static int prepare_files(const struct vm_config *c, void *creates, char *err, size_t err_bytes)
+/* Found out by a job, because a disk's file server may hang. */
+struct prepared {
+	bool creates, exposes;
+};
+
+static int prepare_files(const struct vm_config *c, void *result, char *err, size_t err_bytes)
 {
 	char state[PATH_MAX];
 	int rc = store_process_look(err, err_bytes);
@@ -285,11 +288,11 @@ static int prepare_files(const struct vm_config *c, void *creates, char *err, si
 		rc = store_make_state_dir(c, state, err, err_bytes);
 	if (rc == 0)
 		rc = make_room(c, err, err_bytes);
-	*(bool *)creates = disk_images_are_created(c);
+	*(struct prepared *)result = (struct prepared){ disk_images_are_created(c), exposes_a_disk(c) };
 	return rc;
 }
 
-static int spawn(struct store_process *p, bool creates)
+static int spawn(struct store_process *p, const struct prepared *found)
 {
 	char log[PATH_MAX];
 	struct child_start c = {
@@ -308,18 +311,19 @@ static int spawn(struct store_process *p, bool creates)
 
 	while (p->argv[n] != NULL)
 		n++;
-	if (creates && add(p->argv, &n, "create=yes") < 0)
+	if ((found->creates && add(p->argv, &n, "create=yes") < 0) ||
+	    (found->exposes && add(p->argv, &n, "exposed=yes") < 0))
 		return set_err(p->err, sizeof(p->err), -ENOMEM, "out of memory");
 	socket_path(p->s.cfg, "store.log", log);
 	remove_sockets(p->s.cfg);
 	return child_start(&p->child, &c, p->err, sizeof(p->err));
 }
 
-static void on_prepared(void *ctx, void *creates, int rc, const char *err)
+static void on_prepared(void *ctx, void *found, int rc, const char *err)
 {
 	struct store_process *p = ctx;
 
-	p->rc = rc < 0 ? set_err(p->err, sizeof(p->err), rc, "%s", err) : spawn(p, *(bool *)creates);
+	p->rc = rc < 0 ? set_err(p->err, sizeof(p->err), rc, "%s", err) : spawn(p, found);
 	if (p->rc == 0)
 		look_again(p);
 	else if (p->has_returned)
@@ -330,7 +334,7 @@ int store_process_start(struct store_process **out,
 			const struct store_process_start *s, char *err,
 			size_t err_bytes)
 {
-	static const struct disk_job_kind kind = { prepare_files, on_prepared, NULL, sizeof(bool) };
+	static const struct disk_job_kind kind = { prepare_files, on_prepared, NULL, sizeof(struct prepared) };
 	struct store_process *p = calloc(1, sizeof(*p));
 	int rc;
 
@@ -344,7 +348,7 @@ int store_process_start(struct store_process **out,
 	if (p->fd[RETAINED_FD] < 0)
 		p->rc = set_err(p->err, sizeof(p->err), -errno, "%s", strerror(errno));
 	else
-		disk_job_run(&p->job, &kind, s->cfg, &(bool){ false }, p);
+		disk_job_run(&p->job, &kind, s->cfg, &(struct prepared){}, p);
 	if (p->rc < 0) {
 		rc = set_err(err, err_bytes, p->rc, "%s", p->err);
 		release(p);

@@ -102,6 +102,11 @@ static void look_at_format(const struct fit *f, const struct vm_disk *d,
 		    "copied its image", other_node(f));
 }
 
+static bool is_being_attached(const struct fit *f, const struct vm_disk *d)
+{
+	return f->c->attaches_disk && d == f->c->disk + f->c->disks - 1;
+}
+
 static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 {
 	const char *path = d->path[f->self];
@@ -117,7 +122,7 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 	if (rc == -ENOENT && !d->readonly && strncmp(path, "/dev/", 5) != 0 &&
 	    readlink(path, (char[1]){ 0 }, 1) < 0 && /* the store creates no link's target */
 	    (disk_images_are_created(f->c) ||
-	     (f->c->attaches_disk && d == f->c->disk + f->c->disks - 1)))
+	     is_being_attached(f, d)))
 		say(f, HOST_FIT_NOTE, d,
 		    "does not exist: it will be created for the initial sync from %s",
 		    other_node(f));
@@ -147,7 +152,7 @@ static void look_at_disk(const struct fit *f, const struct vm_disk *d)
 	/* A VM that has this disk already must still be able to boot. */
 	if (encryption_is_bypassed(f->c, path))
 		say(f,
-		    f->c->libvirt_has_disks || (f->c->attaches_disk && d == f->c->disk + f->c->disks - 1) ?
+		    f->c->libvirt_has_disks || is_being_attached(f, d) ?
 			    HOST_FIT_PROBLEM :
 			    HOST_FIT_NOTE,
 		    d,

@@ -102,7 +102,8 @@ bool disks_went_back(const struct disk_summary *s, const struct disk_summary *ot
 [[nodiscard]] bool disks_may_lack_writes(const struct disk_summary *s,
 					 const struct disk_summary *other);
 /* The other's descend from these, and have gone on. */
-[[nodiscard]] bool disks_are_ancestor(const struct disk_summary *s, const struct disk_summary *other);
+[[nodiscard]] bool disks_are_ancestor(const struct disk_summary *s,
+				      const struct disk_summary *other);
 
 /* The guest was shut down with a connected backup, and has not run on these disks since. */
 [[nodiscard]] bool disks_ended_in_pair(const struct disk_summary *s);

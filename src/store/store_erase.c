@@ -114,18 +114,21 @@ static int64_t erase_undo_slice(struct store *s)
 	return rc;
 }
 
+/* A file that fails keeps no other from being erased. */
 static int64_t step(struct store *s)
 {
-	int64_t rc;
+	static int64_t (*const steps[])(struct store *) = { erase_journal_slice, erase_spill_chunk,
+							    erase_undo_slice };
+	int64_t rc = NOTHING_LEFT, failure = 0;
 
 	pthread_mutex_lock(&s->erasing.lock);
-	rc = erase_journal_slice(s);
-	if (rc == NOTHING_LEFT)
-		rc = erase_spill_chunk(s);
-	if (rc == NOTHING_LEFT)
-		rc = erase_undo_slice(s);
+	for (size_t i = 0; i < ARRAY_LEN(steps) && (rc == NOTHING_LEFT || rc < 0); i++) {
+		rc = steps[i](s);
+		if (rc < 0)
+			failure = rc;
+	}
 	pthread_mutex_unlock(&s->erasing.lock);
-	return rc;
+	return rc == NOTHING_LEFT && failure < 0 ? failure : rc;
 }
 
 static void report(const struct store *s, const char *why)
@@ -142,16 +145,18 @@ static void run_eraser(void *ctx)
 {
 	struct store *s = ctx;
 	uint64_t aged_ms = now_boot_ms();
-	int64_t rc = 0, reported = 0;
+	int64_t rc, aged = 0, reported = 0;
 
 	do {
-		rc = 0;
 		if (now_boot_ms() - aged_ms >= ROUND_MS) {
 			aged_ms = now_boot_ms();
-			rc = age_journal(s);
+			aged = age_journal(s);
 		}
-		while (rc == 0)
+		do
 			rc = step(s);
+		while (rc == 0);
+		if (rc == NOTHING_LEFT && aged < 0)
+			rc = aged;
 		if (rc < 0 && rc != reported)
 			report(s, strerror((int)-rc));
 		reported = rc;
@@ -183,13 +188,19 @@ static int finish_journal(struct store *s)
 void store_erase_now(struct store *s)
 {
 	const uint64_t end_ms = now_boot_ms() + STOP_MS;
-	int64_t rc = age_journal(s);
+	int aged = age_journal(s);
+	int64_t rc = 0;
 
-	if (rc == 0)
-		rc = age_journal(s);
+	if (aged == 0)
+		aged = age_journal(s);
 	while (rc >= 0 && rc != NOTHING_LEFT && now_boot_ms() < end_ms)
 		rc = step(s);
-	if (rc == NOTHING_LEFT && (rc = finish_journal(s)) == 0)
-		return;
-	report(s, rc < 0 ? strerror((int)-rc) : "the stop cannot wait for the drive");
+	if (rc == NOTHING_LEFT)
+		rc = aged < 0 ? aged : finish_journal(s);
+	else if (rc == 0)
+		rc = 1;
+	if (rc == 0 && s->accepting.foreign && s->accepting.journal_waits)
+		report(s, "the journal waits for its disks");
+	else if (rc != 0)
+		report(s, rc < 0 ? strerror((int)-rc) : "the stop cannot wait for the drive");
 }

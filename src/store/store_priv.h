@@ -55,6 +55,7 @@ struct store {
 	struct disk_file disk[HELD_DISKS_MAX], map[HELD_DISKS_MAX], journal, spill,
 		pair_file, formers_file, undo_file, hashes_file;
 	uint64_t region_bytes;
+	_Atomic bool has_damage, lacks_undo; /* enum disk_risk */
 	struct snapshot snapshot[HELD_DISKS_MAX]; /* in front of the disks */
 	struct disk_identity identity[HELD_DISKS_MAX];
 	struct guard *guard; /* in front of the snapshots; NULL: the disks are shared */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "copy_manners.h"
+#include "file_erase.h"
 #include "store_lend.h"
 #include "store_priv.h"
 #include "util.h"
@@ -192,23 +193,39 @@ static int free_bytes(int fd, uint64_t *out)
 	return 0;
 }
 
-/* The journal and perhaps the disks need that file system too.  A loan that has failed needs no space. */
+/* The journal and perhaps the disks need that file system too.  A full one is given its space back at once. */
 static int save_if_spare(void *ctx, uint64_t at, const struct iovec *iov, int iovs)
 {
 	struct image *i = ctx;
 	uint64_t left = 0;
 	int rc = free_bytes(i->out.fd, &left);
 
+	if (rc == 0 && left < i->spare_bytes)
+		return -ENOSPC;
 	if (rc == 0)
-		rc = left < i->spare_bytes ? -ENOSPC : disk_file_ops.write(ctx, at, iov, iovs);
+		rc = disk_file_ops.write(ctx, at, iov, iovs);
 	return rc == -ENOSPC && ftruncate(i->out.fd, 0) < 0 ? -errno : rc;
+}
+
+/* The zeroes are on the drive before their blocks are freed. */
+static int erase(const struct image *i, uint64_t at, uint64_t bytes)
+{
+	const unsigned int wait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+	const int64_t written = file_erase(i->out.fd, at, bytes);
+
+	if (written <= 0)
+		return (int)written;
+	return sync_file_range(i->out.fd, (off_t)at, (off_t)bytes, wait) == 0 ? 0 : -errno;
 }
 
 /* Where no hole can be punched, the space comes back at the end. */
 static int give_back(void *ctx, uint64_t at, uint64_t bytes, __attribute__((unused)) bool keep_room)
 {
 	const struct image *i = ctx;
+	const int rc = erase(i, at, bytes);
 
+	if (rc < 0)
+		return rc;
 	return fallocate(i->out.fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)at,
 			 (off_t)bytes) == 0 ||
 			       errno == EOPNOTSUPP ?
@@ -271,7 +288,12 @@ int store_loan_pass(struct store_loan *l, const char *disk, uint64_t at, bool *w
 
 void store_loan_end(struct store_loan *l)
 {
-	end_all(l->store, &l->v, l->v.n);
+	struct store *s = l->store;
+
+	end_all(s, &l->v, l->v.n);
+	for (const struct image *i = l->v.of; i < l->v.of + l->v.n; i++)
+		if (erase(i, 0, s->disk[i->disk].bytes) < 0)
+			s->config.say("cannot erase the blocks that were kept for a snapshot: check the drive of state_dir");
 	free(l);
 }
 

@@ -262,6 +262,8 @@ int store_name_source(struct store *s, uint64_t peer_changed_ms)
 	if (rc >= 0) /* the order holds, whatever they say */
 		rc = hashes_void(store_hashes(s));
 	if (rc == 0)
+		s->has_damage = false;
+	if (rc == 0)
 		rc = accept_disks(s, true, naming_time(s, peer_changed_ms));
 	if (rc == 0 && came_back)
 		rc = store_mark_whole(s);

@@ -78,6 +78,7 @@ static void given_up(void *ctx, int rc)
 	char text[PATH_MAX + 200];
 
 	publish(s);
+	s->lacks_undo = true;
 	snprintf(text, sizeof(text),
 		 "cannot keep the blocks that the resync replaces in %s: %s; the resync goes on, "
 		 "and until its end this node has no usable disks",
@@ -94,6 +95,7 @@ int store_undo_end(struct store *s)
 	if (s->disks.undo == nullptr)
 		return 0;
 	rc = undo_end(s->disks.undo);
+	s->lacks_undo = false;
 	publish(s);
 	return rc;
 }

@@ -72,3 +72,20 @@ crash a
 idle a b
 refuses "add --peer-is-dead" a start
 eventually "the guest boots on a" ctl a start vm1 --peer-is-dead
+
+begin "a sync to a blank disk copies damage, for there is nothing better, and says so"
+pair_of_volumes
+eventually "the disks have their hashes" ctl a verify vm1 --config-dir "$dir/a"
+down b
+goes_alone a
+dd if=/dev/urandom of="$dir/a.drive" bs=1K seek=5000 count=1 conv=notrunc status=none
+blockdev --flushbufs "$dir/a/disk"
+blkdiscard -z "$dir/b/disk"
+find "$dir/b/state" -mindepth 1 -delete
+up b
+protects a
+eventually "the log tells" grep -q "remusd.*no node has them intact" "$dir/a.log"
+ctl a status vm1 | grep -q '^  risk .*damaged data' || fail "$step: the status is silent"
+refuses "" a verify
+run a source
+eventually "the order ends the warning" ctl a verify vm1 --config-dir "$dir/a"

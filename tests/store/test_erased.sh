@@ -54,6 +54,22 @@ POLL_S=3 PATIENCE_S=240 eventually "the drive has neither" is_clean
 undo_is_cut() { [ "$(stat -c %s "$dir/b/state/vm1.disks/undo")" = 4096 ]; }
 eventually "the undo log gives its space back" undo_is_cut
 
+begin "the blocks that were kept for a snapshot are erased"
+is_journalled kept-secret
+mkfifo "$dir/pipe"
+admin b snapshot vm1 - --full >"$dir/pipe" &
+copy=$!
+exec 8<"$dir/pipe"
+head -c 1 <&8 >/dev/null
+guest_writes harmless
+same
+sync -f "$dir/b/state"
+cat <&8 >/dev/null
+wait "$copy" || fail "$step: no snapshot"
+run a demote --end
+down a b
+drive_lacks kept-secret || fail "$step: the drive has them"
+
 begin "a disk on dm-crypt is not protected while state_dir is clear"
 pair_of_volumes
 run a demote --end

@@ -103,8 +103,10 @@ truncate -s 64M "$dir/b/disk"
 pair
 down b
 goes_alone a
-writes a 2 1M
-up b
+writes_much
+begins_resync
+eventually "the risk is told" grep -q "remusd.*this node has no usable disks until" "$dir/b.log"
+nft delete table inet cut
 protects a
 same
 grep -q "cannot keep the blocks.*No space.*the resync goes on" "$dir/b.log" "$dir/b/run/vm1.store.log" ||

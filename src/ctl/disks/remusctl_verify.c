@@ -289,6 +289,10 @@ static enum ctl_exit report(const struct ctl *ctl, const struct verify_status *s
 
 	if (s->unrepaired_bytes > 0 || s->unreadable_bytes > 0)
 		return failure(ctl, s, err, err_bytes);
+	if ((s->risks >> RISK_DAMAGE & 1) != 0)
+		return set_err(err, err_bytes, CTL_REFUSED,
+			       "%s; then run 'remusctl source %s' on the primary",
+			       disk_risk_to_text(RISK_DAMAGE), ctl->vm);
 	show_bytes((double)s->total_bytes, total, sizeof(total));
 	if (ctl->json) {
 		j = json_pack("{s:b, s:o}", "ok", 1, "verify", verify_to_json(s));

@@ -177,9 +177,11 @@ static void rows_places(FILE *f, const char *label, const json_t *places)
 
 static void rows_bad_places(FILE *f, const json_t *status)
 {
-	const json_t *v = json_object_get(status, "verify");
+	const json_t *v = json_object_get(status, "verify"), *risks = json_object_get(v, "risks");
 	const char *vm = show_str(status, "vm");
 
+	for (size_t i = 0; i < json_array_size(risks); i++)
+		fprintf(f, "  %-10s %s\n", "risk", json_string_value(json_array_get(risks, i)));
 	rows_places(f, "unreadable", json_object_get(v, "unread"));
 	rows_places(f, "differing", json_object_get(v, "disputed"));
 	if (!json_is_true(json_object_get(v, "awaits_order")))

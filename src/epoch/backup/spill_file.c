@@ -5,11 +5,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <qb/qblog.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "file_erase.h"
 #include "thread.h"
 #include "unix_connect.h"
 #include "util.h"
@@ -70,8 +72,14 @@ static void *release(void *ctx)
 {
 	struct closing *c = ctx;
 
-	if (c->idle)
+	if (c->idle) {
+		const int64_t erased = file_erase(c->fd, 0, INT64_MAX);
+
+		if (erased < 0 || (erased > 0 && fdatasync(c->fd) < 0))
+			qb_log(LOG_WARNING,
+			       "cannot erase a staged checkpoint: check the disk of state_dir");
 		(void)!ftruncate(c->fd, 0); /* the last close frees it too */
+	}
 	close(c->fd);
 	free(c);
 	return NULL;

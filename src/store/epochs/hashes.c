@@ -26,7 +26,8 @@ struct hashes {
 	pthread_mutex_t lock;
 	struct hashed_disk disk[HELD_DISKS_MAX];
 	struct hash_watch *watches;
-	bool has_recorded; /* since hashes_store() */
+	bool has_recorded;  /* since hashes_store() */
+	_Atomic bool fails; /* the file, at the last check */
 };
 
 uint64_t hash_of(const uint8_t *data, size_t bytes)
@@ -343,7 +344,8 @@ static void check_units(struct hashes *h, const struct hash_row *row, size_t uni
 	uint64_t slot[ROW_UNITS];
 	bool is_new[ROW_UNITS], differs = false;
 
-	if (store_file_read(&h->config.file, at, slot, units * sizeof(slot[0])) != 0)
+	h->fails = store_file_read(&h->config.file, at, slot, units * sizeof(slot[0])) != 0;
+	if (h->fails)
 		return;
 	for (size_t i = 0; i < units; i++) {
 		const uint64_t offset = row->offset + i * h->unit_bytes;
@@ -358,7 +360,9 @@ static void check_units(struct hashes *h, const struct hash_row *row, size_t uni
 			differs = true;
 		}
 	}
-	if (differs && store_file_write(&h->config.file, at, slot, units * sizeof(slot[0])) != 0)
+	h->fails = differs &&
+		   store_file_write(&h->config.file, at, slot, units * sizeof(slot[0])) != 0;
+	if (h->fails)
 		return;
 	for (size_t from = 0, to = 0; to <= units; to++)
 		if (to == units || !is_new[to]) {
@@ -431,6 +435,11 @@ uint64_t hashes_check_data(struct hashes *h, const struct hash_row *row, const u
 		first += units;
 	}
 	return row->bytes;
+}
+
+bool hashes_fail(const struct hashes *h)
+{
+	return h != nullptr && h->fails;
 }
 
 bool hashes_get(struct hashes *h, unsigned int disk, uint64_t offset, uint64_t *hash)

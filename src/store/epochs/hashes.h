@@ -75,6 +75,8 @@ void hashes_check(struct hashes *h, const struct hash_row *row, const uint64_t *
 /* The same from the data, or from zeroes if that is NULL.  Returns the bytes before the first damaged
  * unit. */
 uint64_t hashes_check_data(struct hashes *h, const struct hash_row *row, const uint8_t *data);
+/* The file has failed in the last check. */
+[[nodiscard]] bool hashes_fail(const struct hashes *h);
 /* False: the unit at this offset has no valid hash. */
 [[nodiscard]] bool hashes_get(struct hashes *h, unsigned int disk, uint64_t offset, uint64_t *hash);
 

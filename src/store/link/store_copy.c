@@ -280,6 +280,11 @@ static uint64_t find_damage(struct sending *x, const struct piece *p, const uint
 		from += hashes_check_data(store_hashes(s), &rest, data != NULL ? data + from : NULL);
 		if (!backup_is_blank)
 			return from;
+		if (from < p->bytes) {
+			verify_note_damage(s, p->disk, p->at + from);
+			hashes_mark(store_hashes(s), p->disk, p->at + from,
+				    min_u64(HASH_UNIT_MAX, p->bytes - from));
+		}
 	}
 	return p->bytes;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* verify.c - the verifier's life, and its thread that schedules, saves and reports. */
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -392,6 +393,21 @@ int verify_request(struct store *s, char *err, size_t err_bytes)
 	return 0;
 }
 
+static unsigned int risks_of(struct store *s)
+{
+	return s->has_damage << RISK_DAMAGE | s->lacks_undo << RISK_NO_UNDO |
+	       hashes_fail(store_hashes(s)) << RISK_NO_HASHES;
+}
+
+void verify_note_damage(struct store *s, unsigned int disk, uint64_t at)
+{
+	s->has_damage = true;
+	verify_say(s,
+		   "disk %s is damaged at byte %" PRIu64
+		   ", and no node has those data intact: check the guest's files",
+		   s->config.disk[disk].name, at);
+}
+
 void verify_status(struct store *s, struct verify_status *out)
 {
 	struct verifier *v = s->verifier;
@@ -426,6 +442,7 @@ void verify_status(struct store *s, struct verify_status *out)
 		.repaired_bytes = st.repaired,
 		.completed_at = st.completed_at,
 		.due_at = verify_due_at(&st, s->config.verify_every_s, now),
+		.risks = risks_of(s),
 		.named = named,
 		.mended_here_bytes = mended_here,
 		.mended_there_bytes = mended_there,

@@ -31,6 +31,8 @@ void verify_close(struct store *s); /* after verify_stop() */
 /* ---- from any thread that holds none of the store's locks ---- */
 /* A pass from the start, unless a requested one is under way.  0, or -errno with a line. */
 int verify_request(struct store *s, char *err, size_t err_bytes);
+/* The unit at this byte has lost its hash, and the other node is no help. */
+void verify_note_damage(struct store *s, unsigned int disk, uint64_t at);
 void verify_status(struct store *s, struct verify_status *out);
 /* Makes durable now what `unguarded` says; else that takes up to a second.  0 or -errno. */
 int verify_note_unguarded(struct store *s);

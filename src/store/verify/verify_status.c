@@ -34,6 +34,20 @@ const char *verify_obstacle_to_text(enum verify_obstacle o)
 	return "";
 }
 
+const char *disk_risk_to_text(enum disk_risk r)
+{
+	static const char *const texts[DISK_RISKS] = {
+		[RISK_DAMAGE] = "a drive has damaged data, and no node has them intact: the log "
+				"names the places; check the guest's files, or restore them",
+		[RISK_NO_UNDO] = "the resync cannot keep the blocks that it replaces, so this node "
+				 "has no usable disks until it ends: check state_dir's free space",
+		[RISK_NO_HASHES] = "the hashes of the disks cannot be read or stored, so damage is "
+				   "not repaired: check state_dir",
+	};
+
+	return texts[r];
+}
+
 const char *verify_result_to_str(const struct verify_status *s)
 {
 	if (s->unrepaired_bytes > 0)
@@ -82,8 +96,9 @@ void verify_status_put(char text[VERIFY_STATUS_TEXT_MAX], const struct verify_st
 				    s->unrepaired_bytes, s->repaired_bytes, s->completed_at,
 				    s->due_at, s->named ? "yes" : "no");
 
-	n += (size_t)snprintf(text + n, VERIFY_STATUS_TEXT_MAX - n, " mended=%" PRIu64 ",%" PRIu64,
-			      s->mended_here_bytes, s->mended_there_bytes);
+	n += (size_t)snprintf(text + n, VERIFY_STATUS_TEXT_MAX - n,
+			      " mended=%" PRIu64 ",%" PRIu64 " risks=%u", s->mended_here_bytes,
+			      s->mended_there_bytes, s->risks);
 	n = put_places(text, n, " disputed=", &s->disputed);
 	put_places(text, n, " unread=", &s->unread);
 }
@@ -131,7 +146,10 @@ void verify_status_get(const char *line, struct verify_status *out)
 	s.named = strstr(at, " named=yes") != nullptr;
 	get_places(at, " disputed=", &s.disputed);
 	get_places(at, " unread=", &s.unread);
-	at = strstr(at, " mended=");
+	at = strstr(line, " risks=");
+	if (at != NULL)
+		s.risks = (unsigned int)strtoul(at + strlen(" risks="), NULL, 10);
+	at = strstr(line, " mended=");
 	if (at != NULL) {
 		s.mended_here_bytes = strtoull(at + strlen(" mended="), &end, 10);
 		s.mended_there_bytes = strtoull(end + (*end == ','), NULL, 10);

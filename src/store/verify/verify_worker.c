@@ -149,10 +149,7 @@ static bool weigh_unit(struct verify_worker *w, size_t n, uint64_t *theirs, bool
 		*theirs = w->expected[n]; /* differs, and is no call for a repair */
 		return true;
 	case EVIDENCE_SAYS_BOTH_ALIKE:
-		verify_say(s,
-			   "disk %s is damaged at byte %" PRIu64 " on both nodes alike: check the "
-			   "guest's data",
-			   s->config.disk[a->disk].name, at);
+		verify_note_damage(s, a->disk, at);
 		hashes_mark(store_hashes(s), a->disk, at, bytes);
 		return true;
 	}

@@ -154,6 +154,9 @@ static void word(const struct vm_alerts *a, enum alert what, const char *why, ch
 	case ALERT_REPAIRED:
 		SAY("%s: damage on a disk was repaired from the other node", a->name);
 		break;
+	case ALERT_RISK:
+		SAY("%s on %s: its data are at risk", a->name, self);
+		break;
 	default:
 		SAY("%s has failed on %s", a->name, self);
 	}

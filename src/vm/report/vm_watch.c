@@ -42,6 +42,7 @@ struct vm_watch {
 	uint64_t looked_ms;
 	unsigned int looks;
 	uint64_t mended_here, mended_there; /* as the store has last counted */
+	unsigned int risks; /* those that were told */
 };
 
 static int64_t now_s(void)
@@ -230,6 +231,20 @@ static void tell_repair(struct vm *vm, const char *node, enum history_what what)
 		history_incident(vm->watch->history, now_s(), what);
 }
 
+/* One that comes soon after another is told when alerts of this kind are due again. */
+static void tell_risks(struct vm *vm, unsigned int risks)
+{
+	struct vm_watch *w = vm->watch;
+
+	w->risks &= risks;
+	for (enum disk_risk r = 0; r < DISK_RISKS; r++)
+		if (((risks & ~w->risks) >> r & 1) != 0 &&
+		    vm_alerts_tell(w->alerts, ALERT_RISK, disk_risk_to_text(r))) {
+			qb_log(LOG_ERR, "%s: %s", vm->env.cfg->name, disk_risk_to_text(r));
+			w->risks |= 1u << r;
+		}
+}
+
 void vm_watch_repairs(struct vm *vm, const struct verify_status *v)
 {
 	struct vm_watch *w = vm->watch;
@@ -240,6 +255,7 @@ void vm_watch_repairs(struct vm *vm, const struct verify_status *v)
 		tell_repair(vm, env_self(&vm->env)->name, HISTORY_REPAIRED);
 	if (v->mended_there_bytes > w->mended_there)
 		tell_repair(vm, env_peer(&vm->env)->name, HISTORY_PEER_REPAIRED);
+	tell_risks(vm, v->risks);
 	w->mended_here = v->mended_here_bytes;
 	w->mended_there = v->mended_there_bytes;
 }
