@@ -96,6 +96,7 @@ EXTRA_DIST += $(BENCH_SH) \
 	tests/bench/table_bulk.sh \
 	tests/bench/table_colo.sh \
 	tests/bench/table_compare.sh \
+	tests/bench/table_compare_disks.sh \
 	tests/bench/table_gate.sh \
 	tests/bench/table_idle.sh \
 	tests/bench/table_store.sh \
