@@ -131,6 +131,7 @@ UNIT_TESTS = \
 	tests/unit/store/test_store_held \
 	tests/unit/store/test_store_journal \
 	tests/unit/store/test_lineage \
+	tests/unit/store/test_undo \
 	tests/unit/store/test_guard \
 	tests/unit/store/test_disk_identity \
 	tests/unit/store/test_disk_direct \
@@ -605,6 +606,9 @@ tests_unit_store_test_store_held_LDADD = $(UNIT_LIBS)
 tests_unit_store_test_store_journal_SOURCES = tests/unit/store/test_store_journal.c \
 	tests/unit/store/store_ram.h
 tests_unit_store_test_store_journal_LDADD = $(UNIT_LIBS)
+
+tests_unit_store_test_undo_SOURCES = tests/unit/store/test_undo.c
+tests_unit_store_test_undo_LDADD = $(UNIT_LIBS)
 
 tests_unit_store_test_lineage_SOURCES = tests/unit/store/test_lineage.c
 tests_unit_store_test_lineage_LDADD = $(UNIT_LIBS)

@@ -133,20 +133,44 @@ static int hand_out(struct undo *u, uint64_t at, const struct head *h, bool data
 	return rc;
 }
 
-static int walk(struct undo *u, bool data, run_fn *write, void *ctx)
+static int find_batches(const struct undo *u, struct position **batch, size_t *n)
 {
 	struct head h;
 
 	for (struct position p = {}; p.at < u->end.at; p = after(p, &h)) {
-		int rc = read_head(u, p, &h);
+		const int rc = read_head(u, p, &h);
 
 		if (rc != 1)
 			return rc == 0 ? -EBADMSG : rc;
-		rc = hand_out(u, p.at, &h, data, write, ctx);
-		if (rc != 0)
-			return rc;
+		if (*n % 1024 == 0) {
+			struct position *more = reallocarray(*batch, *n + 1024, sizeof(**batch));
+
+			if (more == nullptr)
+				return -ENOMEM;
+			*batch = more;
+		}
+		(*batch)[(*n)++] = p;
 	}
 	return 0;
+}
+
+/* From the last batch to the first, which has the oldest data of a block that was saved twice. */
+static int walk(struct undo *u, bool data, run_fn *write, void *ctx)
+{
+	struct position *batch = nullptr;
+	struct head h;
+	size_t n = 0;
+	int rc = find_batches(u, &batch, &n);
+
+	while (rc == 0 && n-- > 0) {
+		rc = read_head(u, batch[n], &h);
+		if (rc == 1)
+			rc = hand_out(u, batch[n].at, &h, data, write, ctx);
+		else if (rc == 0)
+			rc = -EBADMSG;
+	}
+	free(batch);
+	return rc;
 }
 
 static int ignore(void *, const struct run *)
@@ -324,12 +348,19 @@ static int give_up(struct undo *u, int cause)
 	return rc;
 }
 
+/* Only whole units count. */
 static int mark_saved(void *ctx, const struct run *r)
 {
 	const struct undo *u = ctx;
+	const uint64_t unit = u->config.unit_bytes, from = (r->offset + unit - 1) / unit * unit;
+	uint64_t to = r->offset + r->bytes;
 
-	if (r->disk < HELD_DISKS_MAX && r->offset + r->bytes <= u->copy.disk_bytes[r->disk])
-		todo_mark(u->saved[r->disk], r->offset, r->bytes);
+	if (r->disk >= HELD_DISKS_MAX || to > u->copy.disk_bytes[r->disk])
+		return 0;
+	if (to < u->copy.disk_bytes[r->disk])
+		to -= to % unit;
+	if (from < to)
+		todo_mark(u->saved[r->disk], from, to - from);
 	return 0;
 }
 
@@ -366,7 +397,7 @@ int undo_begin(struct undo *u, const struct undo_copy *copy, const struct disk_s
 	return rc == 0 ? 0 : give_up(u, rc);
 }
 
-/* The unit's data, if any, follow what is buffered. */
+/* The entry's data, if any, follow what is buffered. */
 static void add_entry(struct undo *u, struct entry e)
 {
 	struct entry *last = u->entries > 0 ? &u->entry[u->entries - 1] : nullptr;
@@ -380,22 +411,42 @@ static void add_entry(struct undo *u, struct entry e)
 		u->buffered += e.bytes;
 		u->data_bytes += e.bytes;
 	}
-	todo_mark(u->saved[e.disk], e.offset, e.bytes);
+	mark_saved(u, &(struct run){ .disk = e.disk, .offset = e.offset, .bytes = e.bytes });
 }
 
-/* `old` is NULL for zeroes. */
-static bool changes_unit(const struct run *r, const struct entry *unit, const uint8_t *old)
+/* `old` has the unit.  The block begins so far into it. */
+static bool changes_block(const struct run *r, const struct entry *unit, const uint8_t *old,
+			  uint64_t block)
 {
-	const uint64_t from = max_u64(r->offset, unit->offset);
-	const size_t bytes = min_u64(r->offset + r->bytes, unit->offset + unit->bytes) - from;
-	const uint8_t *data;
+	const uint64_t from = max_u64(r->offset, unit->offset + block);
+	const uint64_t to = min_u64(r->offset + r->bytes,
+				    unit->offset + min_u64(block + UNDO_BLOCK, unit->bytes));
 
+	if (from >= to)
+		return false;
+	old += from - unit->offset;
 	if (r->kind != EXTENT_DATA)
-		return old != nullptr && !is_all_zero(old + (from - unit->offset), bytes);
-	data = (const uint8_t *)r->iov->iov_base + (from - r->offset);
-	if (old == nullptr)
-		return !is_all_zero(data, bytes);
-	return memcmp(data, old + (from - unit->offset), bytes) != 0;
+		return !is_all_zero(old, to - from);
+	return memcmp((const uint8_t *)r->iov->iov_base + (from - r->offset), old, to - from) != 0;
+}
+
+/* Leaves out the blocks at either end that stay as they are, in the entry and in `old`.  A resync copies
+ * whole regions, of which the guest has mostly written a small part.  Zeroes cost nothing. */
+static void narrow(const struct run *r, struct entry *e, uint8_t *old)
+{
+	uint64_t from = 0, to = (e->bytes + UNDO_BLOCK - 1) / UNDO_BLOCK * UNDO_BLOCK;
+
+	while (from < to && !changes_block(r, e, old, from))
+		from += UNDO_BLOCK;
+	while (from < to && !changes_block(r, e, old, to - UNDO_BLOCK))
+		to -= UNDO_BLOCK;
+	if (from == to) {
+		e->bytes = 0;
+	} else if (e->is_zero == 0) {
+		e->offset += from;
+		e->bytes = min_u64(to, e->bytes) - from;
+		memmove(old, old + from, e->bytes);
+	}
 }
 
 static int keep_unit(struct undo *u, const struct run *r, uint64_t at)
@@ -415,7 +466,8 @@ static int keep_unit(struct undo *u, const struct run *r, uint64_t at)
 	if (rc != 0)
 		return rc;
 	e.is_zero = is_all_zero(u->piece + u->buffered, e.bytes);
-	if (changes_unit(r, &e, e.is_zero != 0 ? nullptr : u->piece + u->buffered))
+	narrow(r, &e, u->piece + u->buffered);
+	if (e.bytes > 0)
 		add_entry(u, e);
 	return 0;
 }

@@ -5,8 +5,8 @@
  *	undo_begin() ─▶ undo_write() ... undo_flush() ─▶ undo_end()
  *	                     └─ the source dies ─▶ undo_write_back() ─▶ undo_end()
  *
- * A unit of a disk is saved once, before the first write that changes it.  That write waits in a
- * queue until the log is synced, so one sync covers some megabytes.
+ * The blocks that a write changes are saved before it, unless their whole unit has been.  That write
+ * waits in a queue until the log is synced, so one sync covers some megabytes.
  *
  * The file is a row of batches.  Each is synced before the next begins, so only the last can be
  * torn.  A batch is a head of one block, then its data, padded to a block.  Little-endian:
@@ -73,7 +73,7 @@ struct undo_copy {
 /* Hands the run to write(), now or later, in order.  Data are in one piece, and are copied. */
 [[nodiscard]] int undo_write(struct undo *u, const struct run *r, run_fn *write, void *ctx);
 [[nodiscard]] int undo_flush(struct undo *u, run_fn *write, void *ctx);
-/* What was saved, in any order; without `data` only its ranges.  Queued runs are dropped.
+/* What was saved, a block's oldest data last; without `data` only its ranges.  Queued runs are dropped.
  * -EBADMSG: the log is damaged, and write() has got wrong data. */
 [[nodiscard]] int undo_write_back(struct undo *u, bool data, run_fn *write, void *ctx);
 /* Durably.  Nothing without a log. */
