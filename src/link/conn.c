@@ -284,7 +284,8 @@ static void look_at_host(struct conn *c)
 {
 	struct conn_flow flow;
 
-	if (c->stall_ms == 0 || now_mono_ns() - c->received_ns < c->heartbeat_ms * NS_PER_MS)
+	if (!c->waits &&
+	    (c->stall_ms == 0 || now_mono_ns() - c->received_ns < c->heartbeat_ms * NS_PER_MS))
 		return;
 	flow = conn_flow(c);
 	peer_host_update(&c->host, &flow, now_mono_ns());
@@ -296,6 +297,11 @@ static void check_silence(struct conn *c)
 	char why[64];
 
 	look_at_host(c);
+	/* Nothing is read during a wait, so only the acknowledgements of our heartbeats tell. */
+	if (c->waits && c->host.alive_ns != 0 && now >= c->host.alive_ns + longest_ns(c)) {
+		conn_end(c, -ETIMEDOUT, "its host acknowledges nothing");
+		return;
+	}
 	if (now < silent_at_ns(c))
 		return;
 	/* We may have been stopped ourselves; what came meanwhile counts. */

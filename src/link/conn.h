@@ -130,7 +130,7 @@ void conn_want_room(struct conn *c);
 void conn_rest(struct conn *c, bool again);
 /* To be called in frame(): this very frame comes once more, before any other, but
  * only when conn_go_on() has been called.  The peer is not taken for silent
- * meanwhile.  If it hangs up, its last frames can be read for one more timeout. */
+ * meanwhile, unless its host is.  If it hangs up, its last frames can be read for one more timeout. */
 void conn_wait(struct conn *c);
 void conn_go_on(struct conn *c);
 

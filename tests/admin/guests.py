@@ -157,20 +157,51 @@ def rot(w):
     w.type(w.primary, "verify", must=True)
 
 
+def give_key(host, key):
+    (host.etc / "key").touch(mode=0o600)
+    (host.etc / "key").write_bytes(key)
+
+
+def has_ended(host):
+    if host.remusd:
+        wait_for(lambda: host.remusd.poll() is not None, "remove leaves a remusd")
+    host.remusd = None
+
+
+def return_with_old_vm(w, host, old_text, key):
+    """It has missed the removal, and meets the new VM before that has booted."""
+    new_text, source = host.conf.read_text(), w.hosts[0]
+    host.conf.write_text(old_text)
+    bring_back(w)
+    for h in (source, host):
+        h.start_remusd(pair_of(w, source, host))
+    if w.type(host, "start", "--unattended", "--peer-is-dead", changes=FILES + (".img",)):
+        raise Violation("a removed VM boots in the place of a new one", host.name)
+    w.type(host, "remove", must=True)
+    has_ended(host)
+    source.stop_remusd()
+    host.conf.write_text(new_text)
+    give_key(host, key)
+
+
 def renew(w):
     """The VM is removed, and another one gets its name.  The old one's archives stay."""
     if w.primary or not w.is_whole():
         return
-    key = (w.hosts[0].etc / "key").read_bytes()
-    if not w.type(w.any_host(), "remove", changes=FILES):
+    key, old_text = (w.hosts[0].etc / "key").read_bytes(), w.hosts[0].conf.read_text()
+    away = w.last if w.last is not w.hosts[0] and w.rng.random() < 0.7 else None
+    if away:
+        away.power_off()
+        w.note(f"{away.name} has failed")
+    if not w.type(w.any_host(), "remove", *(("--without", away.name) if away else ()),
+                  changes=FILES):
         return
     for host in w.hosts:
-        if host.remusd:
-            wait_for(lambda h=host: h.remusd.poll() is not None, "remove leaves a remusd")
-        host.remusd = None
-        (host.etc / "key").touch(mode=0o600)
-        (host.etc / "key").write_bytes(key)
+        has_ended(host)
+        give_key(host, key)
     w.create()
+    if away:
+        return_with_old_vm(w, away, old_text, key)
     start(w)
 
 

@@ -13,8 +13,10 @@
 
 #include <errno.h>
 
+#include "archive.h"
 #include "last_inquiry.h"
 #include "node_remove.h"
+#include "schedule.h"
 #include "util.h"
 #include "witness_calls.h"
 #include "witness_cluster.h"
@@ -188,6 +190,24 @@ static bool a_witness_keeps_register(const struct removal *r)
 	return keeps;
 }
 
+/* Or the schedule of the next VM of this name would take these archives for its own, and delete them. */
+static void retire_schedule(struct removal *r)
+{
+	const struct node_member *self = r->group->self;
+	const struct vm_config *c = self->conf.cfg;
+	char path[PATH_MAX], clean[PATH_MAX], why[1024];
+
+	if (c == nullptr || c->archive_dir == nullptr ||
+	    schedule_dir_retire(r->ctl, c, why, sizeof(why)) == CTL_DONE)
+		return;
+	ctl_warn("%s", why);
+	snprintf(path, sizeof(path), ARCHIVE_MARKER, c->archive_dir, c->name);
+	json_array_append_new(
+		r->left, json_pack("{s:s, s:s, s:s}", "node", self->node.name, "path",
+				   text_clean(path, clean, sizeof(clean)), "what",
+				   "delete it, or another VM of this name deletes these archives"));
+}
+
 /* A register that stays is listed. */
 static void tell_witnesses(struct removal *r)
 {
@@ -309,6 +329,7 @@ static enum ctl_exit remove_everywhere(struct removal *r, char *err, size_t err_
 		r->next_vm_id = r->last.vm_id + 1;
 	if (remove_from_cluster(r, err, err_bytes) < 0)
 		return CTL_REFUSED;
+	retire_schedule(r);
 	/* This node first: the others' marks would make a repeated command take it for a leftover. */
 	x = step(r, self, "state", nullptr, err, err_bytes);
 	if (x == CTL_DONE)

@@ -16,7 +16,6 @@
 #include "util.h"
 
 #define TIMER "remus-archive.timer"
-#define SHARE_S 20 /* for a directory to respond; less than a node has for its answer */
 
 /* ---- on each node ---- */
 
@@ -49,7 +48,7 @@ int node_op_schedule(struct node_call *c)
 			       access("/run/systemd/system", F_OK) == 0;
 	int rc;
 
-	c->ctl.stall_s = SHARE_S;
+	c->ctl.stall_s = SCHEDULE_SHARE_S;
 	rc = node_result(c, copy_job_run(&c->ctl, v.dir, find_marker, &v, c->err, sizeof(c->err)));
 	if (rc == 0 && has_timer)
 		rc = child_check((struct child_run){ .argv = ARGS("systemctl", "start", TIMER),

@@ -91,10 +91,16 @@ struct schedule_dir {
 	char damaged[NAME_MAX + 1], damage[1024];
 };
 
+/* For a directory to respond; less than a node has for its answer. */
+constexpr unsigned int SCHEDULE_SHARE_S = 20;
+
 /* Reads the marker, and makes it first if `creates`.  schedule_dir_close() follows in any case. */
 int schedule_dir_open(struct schedule_dir *d, const struct vm_config *cfg, const char *dir,
 		      bool creates, char *err, size_t err_bytes);
 void schedule_dir_close(struct schedule_dir *d);
+/* The archives that are there belong to no schedule from now on, and stay. */
+[[nodiscard]] enum ctl_exit schedule_dir_retire(const struct ctl *ctl, const struct vm_config *cfg,
+						char *err, size_t err_bytes);
 /* -EAGAIN: another node or process has it.  It lasts until the close. */
 int schedule_dir_lock(struct schedule_dir *d, char *err, size_t err_bytes);
 int schedule_dir_list(struct schedule_dir *d, char *err, size_t err_bytes);

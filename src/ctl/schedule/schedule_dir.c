@@ -72,6 +72,27 @@ void schedule_dir_close(struct schedule_dir *d)
 	free(d->archive);
 }
 
+static enum ctl_exit draw_new_id(const struct ctl *, void *ctx, char *err, size_t err_bytes)
+{
+	const struct vm_config *cfg = *(const struct vm_config **)ctx;
+	struct schedule_dir d;
+	int rc = schedule_dir_open(&d, cfg, cfg->archive_dir, false, err, err_bytes);
+
+	if (rc == 0 && (rc = write_id(d.marker)) < 0)
+		set_err(err, err_bytes, rc, "%s: %s", cfg->archive_dir, strerror(-rc));
+	schedule_dir_close(&d);
+	return rc < 0 ? CTL_REFUSED : CTL_DONE;
+}
+
+enum ctl_exit schedule_dir_retire(const struct ctl *ctl, const struct vm_config *cfg, char *err,
+				  size_t err_bytes)
+{
+	struct ctl brief = *ctl;
+
+	brief.stall_s = SCHEDULE_SHARE_S;
+	return copy_job_run(&brief, cfg->archive_dir, draw_new_id, (void *)&cfg, err, err_bytes);
+}
+
 /* NFS, CIFS and cluster file systems pass such a lock to their server, which ends it with its host. */
 int schedule_dir_lock(struct schedule_dir *d, char *err, size_t err_bytes)
 {

@@ -17,6 +17,7 @@
 #include "durable_file.h"
 #include "job.h"
 #include "resting_timer.h"
+#include "ticket_json.h"
 
 #define EVENTS_MAX 4096
 #define UPTIME_MS 1000000

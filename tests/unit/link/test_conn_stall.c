@@ -75,6 +75,20 @@ static void a_dead_host_does_not(void **state)
 	assert_null(strstr(server.why, "although"));
 }
 
+static void a_wait_does_not_hide_a_dead_host(void **state)
+{
+	uint64_t began_ns = now_mono_ns();
+
+	(void)state;
+	start(0);
+	conn_wait(server.c);
+	while (now_mono_ns() - began_ns < 3 * NS_PER_MS * TIMEOUT_MS)
+		settle();
+	assert_int_equal(server.downs, 0);
+	kill_host();
+	assert_true(ms_until_down(now_mono_ns()) < 30000);
+}
+
 static void host_is_probed_after_our_stall(uint32_t ms)
 {
 	uint8_t frame[WIRE_SMALL_MAX];
@@ -140,6 +154,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_busy_peer_gets_the_stall_time, set_up, take_down),
 		cmocka_unit_test_setup_teardown(a_dead_host_does_not, set_up, take_down),
+		cmocka_unit_test_setup_teardown(a_wait_does_not_hide_a_dead_host, set_up,
+						take_down),
 		cmocka_unit_test_setup_teardown(our_own_stall_does_not_count_against_the_host,
 						set_up, take_down),
 		cmocka_unit_test(only_heartbeats_that_reach_the_socket_count),
