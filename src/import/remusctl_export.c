@@ -20,28 +20,6 @@
 #include "tpm_copy.h"
 #include "util.h"
 
-static enum ctl_exit ask_node(struct node_group *g, struct node_member *m, struct export_node *n,
-			      char *err, size_t err_bytes)
-{
-	json_t *r = NULL;
-	enum ctl_exit x = node_group_call(
-		g, m, json_pack("{s:s, s:s}", "op", "remove", "step", "disks"), &r, err, err_bytes);
-
-	*n = (struct export_node){
-		.name = m->node.name,
-		.unwritten = json_is_true(json_object_get(r, "unwritten")),
-		.disks.condition = DISKS_NEW,
-	};
-	if (x == CTL_DONE && json_object_get(r, "disks") != NULL &&
-	    disk_summary_from_hex(show_str(r, "disks"), &n->disks) < 0) {
-		set_err(err, err_bytes, -EBADMSG, "%s sent an invalid summary of its disks",
-			n->name);
-		x = CTL_REFUSED;
-	}
-	json_decref(r);
-	return x;
-}
-
 static int check_unused(const struct vm_config *c, unsigned int node, char *err, size_t err_bytes)
 {
 	for (const struct vm_disk *d = c->disk; d < c->disk + c->disks; d++) {
@@ -73,7 +51,7 @@ static enum ctl_exit check_nodes(struct node_group *g, const struct vm_config *c
 	    ctl_check_stopped(g, &cluster, err, err_bytes) < 0)
 		x = CTL_REFUSED;
 	for (unsigned int i = 0; x == CTL_DONE && i < g->members; i++)
-		x = ask_node(g, &g->member[i], &node[i], err, err_bytes);
+		x = ctl_ask_disks(g, &g->member[i], &node[i], err, err_bytes);
 	if (x == CTL_DONE && ctl_find_last(g, &cluster, &last, err, err_bytes) < 0)
 		x = CTL_REFUSED;
 	cluster_close(&cluster);

@@ -92,3 +92,15 @@ int export_choose(const struct vm_config *c, const struct export_node *node, uns
 	}
 	return rc < 0 ? rc : check_absent(node, nodes, last, err, err_bytes);
 }
+
+const char *export_find_newest(const struct vm_config *c, const struct export_node *node,
+			       unsigned int nodes, const struct last_holder *last)
+{
+	const char *found = nullptr;
+
+	for (const struct export_node *n = node; n < node + nodes; n++)
+		if (export_choose(c, node, nodes, n, last, nullptr, 0) == 0 &&
+		    (found == nullptr || strcmp(n->name, last->holder) == 0))
+			found = n->name;
+	return found;
+}

@@ -17,4 +17,9 @@ int export_choose(const struct vm_config *c, const struct export_node *node, uns
 		  const struct export_node *self, const struct last_holder *last, char *err,
 		  size_t err_bytes);
 
+/* The node to export it on, if possible the last holder; NULL: there is none. */
+[[nodiscard]] const char *export_find_newest(const struct vm_config *c,
+					     const struct export_node *node, unsigned int nodes,
+					     const struct last_holder *last);
+
 #endif

@@ -129,6 +129,23 @@ static void find_doubts(const struct holder_facts *f, const struct ticket *newes
 	}
 }
 
+/* A primary stores protected() before it tells its backup, and no witness tells a backup that. */
+static void find_rollback(const struct holder_facts *f, struct last_holder *l)
+{
+	uint64_t told = UINT64_MAX;
+
+	for (const struct node_ticket *n = f->node; n < f->node + f->nodes; n++)
+		if (n->answers && strcmp(n->name, l->holder) == 0)
+			told = n->ticket.generation;
+	for (const struct node_ticket *n = f->node; n < f->node + f->nodes; n++)
+		if (counts(&n->ticket, l->vm_id) && n->ticket.generation > told &&
+		    strcmp(n->ticket.backup, n->name) == 0 &&
+		    strcmp(n->ticket.holder, l->holder) == 0) {
+			told = n->ticket.generation;
+			set_name(l->outdoes_holder, n->name);
+		}
+}
+
 struct last_holder last_holder_judge(const struct holder_facts *f)
 {
 	struct last_holder l = { .vm_id = newest_vm_id(f), .known_by = "" };
@@ -156,6 +173,7 @@ struct last_holder last_holder_judge(const struct holder_facts *f)
 			(f->uses_witnesses ? by_register : cluster_has_it);
 	if (!by_register)
 		find_doubts(f, newest, &l);
+	find_rollback(f, &l);
 	return l;
 }
 

@@ -13,7 +13,7 @@
 void snapshot_init(struct snapshot *s, const struct store_file *disk, uint64_t bytes,
 		   uint64_t (*hole)(void *ctx, uint64_t at, uint64_t bytes))
 {
-	*s = (struct snapshot){ .disk = *disk, .bytes = bytes, .hole = hole };
+	*s = (struct snapshot){ .disk = *disk, .checked = *disk, .bytes = bytes, .hole = hole };
 	pthread_mutex_init(&s->lock, NULL);
 }
 
@@ -34,7 +34,7 @@ static void copy_region(struct snapshot *s, uint64_t region)
 	*word |= bit;
 	if (s->hole(s->disk.ctx, at, bytes) >= bytes)
 		return;
-	s->rc = store_file_read(&s->disk, at, s->buf, bytes);
+	s->rc = store_file_read(&s->checked, at, s->buf, bytes);
 	if (s->rc == 0 && !is_zero(s->buf, bytes))
 		s->rc = store_file_write(&s->out, at, s->buf, bytes);
 }
@@ -157,7 +157,7 @@ static uint64_t next_region(uint64_t at)
 int snapshot_read_then(struct snapshot *s, uint64_t at, void *buf, size_t bytes)
 {
 	const uint64_t end = at + bytes;
-	int rc = s->taken ? store_file_read(&s->disk, at, buf, bytes) : -ESTALE;
+	int rc = s->taken ? store_file_read(&s->checked, at, buf, bytes) : -ESTALE;
 
 	for (uint64_t p = at; rc == 0 && p < end; p = next_region(p)) {
 		pthread_mutex_lock(&s->lock);

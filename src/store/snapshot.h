@@ -20,6 +20,7 @@
 
 struct snapshot {
 	struct store_file disk;
+	struct store_file checked; /* for the copy's reads; `disk` at first.  -EBADMSG: it is damaged */
 	uint64_t bytes;
 	/* How many from `at` on are zeroes that take no room; 0: not known. */
 	uint64_t (*hole)(void *ctx, uint64_t at, uint64_t bytes);

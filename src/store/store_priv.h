@@ -50,6 +50,13 @@ struct store_peer;
 struct undo;
 struct verifier;
 
+/* What a snapshot reads from. */
+struct checked_disk {
+	struct store *store;
+	unsigned int disk;
+	_Atomic uint64_t damaged_at; /* UINT64_MAX: nowhere */
+};
+
 struct store {
 	struct store_config config;
 	struct disk_file disk[HELD_DISKS_MAX], map[HELD_DISKS_MAX], journal, spill,
@@ -57,6 +64,7 @@ struct store {
 	uint64_t region_bytes;
 	_Atomic bool has_damage, lacks_undo; /* enum disk_risk */
 	struct snapshot snapshot[HELD_DISKS_MAX]; /* in front of the disks */
+	struct checked_disk checked[HELD_DISKS_MAX];
 	struct disk_identity identity[HELD_DISKS_MAX];
 	struct guard *guard; /* in front of the snapshots; NULL: the disks are shared */
 	struct store_watch watch;

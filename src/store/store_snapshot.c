@@ -2,6 +2,7 @@
 /* store_snapshot.c - images of disks, of one epoch, while epochs go on. */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
@@ -12,6 +13,7 @@
 #include "store_lend.h"
 #include "store_priv.h"
 #include "util.h"
+#include "verify.h"
 
 struct image {
 	struct disk_file out; /* the first, for disk_file_ops */
@@ -45,6 +47,43 @@ static int add(const struct store *s, struct images *v, const struct store_image
 
 /* ---- what is in them ---- */
 
+/* Damage must not enter an archive while a hash shows it.  Disks that another program has changed have lost
+ * all their hashes, and are saved as they are. */
+static int read_checked(void *ctx, uint64_t at, void *buf, size_t bytes)
+{
+	struct checked_disk *c = ctx;
+	struct store *s = c->store;
+	struct hash_watch watch;
+	const struct hash_row row = { &watch, c->disk, at, bytes, true };
+	uint64_t good = bytes;
+	int rc;
+
+	hashes_watch(store_hashes(s), &watch, c->disk, at, bytes);
+	rc = store_file_read(&s->snapshot[c->disk].disk, at, buf, bytes);
+	if (rc == 0 && !s->accepting.foreign && !s->accepting.suspect)
+		good = hashes_check_data(store_hashes(s), &row, buf);
+	hashes_unwatch(store_hashes(s), &watch);
+	if (good == bytes)
+		return rc;
+	c->damaged_at = at + good;
+	/* As good as unreadable: the next pass begins now, and with this place. */
+	verify_note_unread(s, place_range(c->disk, at + good, min_u64(HASH_UNIT_MAX, bytes - good)));
+	return -EBADMSG;
+}
+
+/* 0, or -EBADMSG with a line. */
+static int report_damage(const struct store *s, unsigned int disk, char *err, size_t err_bytes)
+{
+	const uint64_t at = s->checked[disk].damaged_at;
+
+	if (at == UINT64_MAX)
+		return 0;
+	return set_err(err, err_bytes, -EBADMSG,
+		       "this node's drive has damaged %s at byte %" PRIu64 ": try again when "
+		       "the other node has repaired that; see 'remusctl status'",
+		       s->config.disk[disk].name, at);
+}
+
 static void end_all(struct store *s, const struct images *v, unsigned int n)
 {
 	for (unsigned int i = 0; i < n; i++)
@@ -53,10 +92,18 @@ static void end_all(struct store *s, const struct images *v, unsigned int n)
 
 static int begin_all(struct store *s, struct images *v)
 {
+	static const struct store_file_ops checking = { .read = read_checked };
+
 	for (unsigned int i = 0; i < v->n; i++) {
 		const struct store_file to = { v->ops, &v->of[i].out };
-		int rc = snapshot_begin(&s->snapshot[v->of[i].disk], &to);
+		const unsigned int disk = v->of[i].disk;
+		int rc;
 
+		if (!s->snapshot[disk].taken) {
+			s->checked[disk] = (struct checked_disk){ s, disk, UINT64_MAX };
+			s->snapshot[disk].checked = (struct store_file){ &checking, &s->checked[disk] };
+		}
+		rc = snapshot_begin(&s->snapshot[disk], &to);
 		if (rc != 0) {
 			end_all(s, v, i);
 			return rc;
@@ -126,6 +173,8 @@ static int copy(struct store *s, struct image *i, bool (*wanted)(void *ctx), voi
 	} while (rc == 1 && wanted(ctx));
 	if (rc == 1)
 		return set_err(err, err_bytes, -ECANCELED, "the requester has disconnected");
+	if (report_damage(s, i->disk, err, err_bytes) < 0)
+		return -EBADMSG;
 	if (rc == 0 && fsync(i->out.fd) != 0)
 		rc = -errno;
 	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s", strerror(-rc));
@@ -269,6 +318,8 @@ int store_loan_pass(struct store_loan *l, const char *disk, uint64_t at, bool *w
 	int rc = 0;
 
 	for (struct image *i = l->v.of; rc == 0 && i < l->v.of + l->v.n; i++) {
+		if (report_damage(s, i->disk, err, err_bytes) < 0)
+			return -EBADMSG;
 		rc = snapshot_pass(&s->snapshot[i->disk],
 				   strcmp(s->config.disk[i->disk].name, disk) == 0 ? at : 0);
 		if (rc == 0 && sync_file_range(i->out.fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE) < 0)
@@ -299,7 +350,9 @@ void store_loan_end(struct store_loan *l)
 
 int store_lent_read(struct store *s, unsigned int disk, uint64_t at, void *buf, size_t bytes)
 {
-	return snapshot_read_then(&s->snapshot[disk], at, buf, bytes);
+	const int rc = snapshot_read_then(&s->snapshot[disk], at, buf, bytes);
+
+	return rc == -EBADMSG ? -EIO : rc; /* which NBD has; store_loan_pass() tells more */
 }
 
 uint64_t store_lent_extent(struct store *s, unsigned int disk, uint64_t at, uint64_t bytes,

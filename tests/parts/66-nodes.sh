@@ -9,6 +9,7 @@ t_run "random requests" "$SRC/tests/nodes/random" ${CHECK_LONG:+200}
 t_run "idle disks" "$SRC/tests/nodes/idle_disks"
 t_run "a restore on each node" "$SRC/tests/nodes/restore"
 t_run "a last holder that is lost" "$SRC/tests/nodes/lost_holder"
+t_run "a last holder without the newest disks" "$SRC/tests/nodes/newest_disks"
 t_run "archives of other owners" "$SRC/tests/nodes/foreign_archives"
 t_run "what a restore or an edit does not name" "$SRC/tests/nodes/other_disks"
 t_run "new UEFI variables and a new TPM" "$SRC/tests/nodes/new_firmware"

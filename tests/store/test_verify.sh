@@ -95,6 +95,17 @@ done
 ctl a report vm1 | grep -q "Damage on .* disk was repaired" || fail "the report has no event"
 await is a state protected
 
+echo "rot does not enter a snapshot"
+for how in "" --full; do
+	rot b 9000
+	blockdev --flushbufs "${loops[1]}"
+	admin_gives b 1 "drive has damaged disk0 at byte 9175040" snapshot vm1 "$dir/saved" $how
+	await cmp -s "$dir/a/disk" "$dir/b/disk"
+	await is a state protected
+	admin_gives b 0 "done" snapshot vm1 "$dir/saved" $how
+	rm -r "$dir/saved"
+done
+
 echo "damage in data, in zeroes and at the end; asked on the backup"
 damage b 5000
 damage b 30000
@@ -115,13 +126,13 @@ grep -q "the disks differ" "$dir/out" || fail "move: $(cat "$dir/out")"
 echo "the primary is named"
 ctl a source vm1 --config-dir "$dir/a" >/dev/null
 for n in a b; do
-	await is "$n" verify_repaired_bytes 263680
+	await is "$n" verify_repaired_bytes 394752
 	await grep -q "132608 bytes of the disks differed" "$dir/$n.log"
 	ctl "$n" status vm1 | grep -q '^  verified .*132.6 kB differed, repaired; next' ||
 		fail "$n: $(ctl "$n" status vm1)"
 	ctl "$n" report vm1 | grep -q 'last verified.*differed' || fail "$n: the report"
 	ctl "$n" metrics --config-dir "$dir/$n" |
-		grep -q '^remus_verify_repaired_bytes_total.* 263680$' || fail "$n: the metrics"
+		grep -q '^remus_verify_repaired_bytes_total.* 394752$' || fail "$n: the metrics"
 done
 await is a state protected
 same

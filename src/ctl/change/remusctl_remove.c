@@ -30,6 +30,7 @@ struct removal {
 	json_t *left; /* [{"node", "path", "what"}] */
 	struct last_holder last;
 	uint64_t next_vm_id;
+	const char *newest; /* the node with those disks; NULL: not known */
 };
 
 int ctl_check_stopped(struct node_group *g, struct cluster *c, char *err, size_t err_bytes)
@@ -161,6 +162,46 @@ static enum ctl_exit stop_all(struct removal *r, char *err, size_t err_bytes)
 	return unwritten == NULL ? CTL_DONE : refuse_unwritten(r, unwritten, err, err_bytes);
 }
 
+enum ctl_exit ctl_ask_disks(struct node_group *g, struct node_member *m, struct export_node *n,
+			    char *err, size_t err_bytes)
+{
+	json_t *r = NULL;
+	enum ctl_exit x = node_group_call(
+		g, m, json_pack("{s:s, s:s}", "op", "remove", "step", "disks"), &r, err, err_bytes);
+
+	*n = (struct export_node){
+		.name = m->node.name,
+		.unwritten = json_is_true(json_object_get(r, "unwritten")),
+		.disks.condition = DISKS_NEW,
+	};
+	if (x == CTL_DONE && json_object_get(r, "disks") != NULL &&
+	    disk_summary_from_hex(show_str(r, "disks"), &n->disks) < 0) {
+		set_err(err, err_bytes, -EBADMSG, "%s sent an invalid summary of its disks",
+			n->name);
+		x = CTL_REFUSED;
+	}
+	json_decref(r);
+	return x;
+}
+
+/* The tickets do not tell of a replaced drive or a restore, and what does is about to go.  A node that
+ * cannot open its disks leaves the question open. */
+static void find_newest(struct removal *r)
+{
+	struct node_group *g = r->group;
+	struct export_node node[NODE_GROUP_MAX];
+	char ignored[8];
+
+	for (unsigned int i = 0; i < g->members; i++)
+		if (ctl_ask_disks(g, &g->member[i], &node[i], ignored, sizeof(ignored)) != CTL_DONE)
+			return;
+	if (g->self->conf.cfg != nullptr)
+		r->newest = export_find_newest(g->self->conf.cfg, node, g->members, &r->last);
+	/* Nothing that answers is better than the holder's. */
+	if (r->last.holder[0] != '\0' && node_group_member(g, r->last.holder) == nullptr)
+		r->newest = r->last.holder;
+}
+
 static enum ctl_exit step_others(struct removal *r, const char *name, char *err, size_t err_bytes)
 {
 	struct node_group *g = r->group;
@@ -250,9 +291,10 @@ static void print_result(const struct removal *r)
 	const bool is_known = !is_leftover && r->last.holder[0] != '\0' && !r->last.is_tied &&
 			      r->last.rival[0] == '\0' && r->last.unasked[0] == '\0';
 	const char *ran_last = is_known ? r->last.holder : NULL;
-	json_t *j = json_pack("{s:b, s:s, s:s, s:s?, s:O, s:b}", "ok", 1, "vm", r->ctl->vm,
+	json_t *j = json_pack("{s:b, s:s, s:s, s:s?, s:s?, s:O, s:b}", "ok", 1, "vm", r->ctl->vm,
 			      "resource", is_leftover ? "" : r->cluster.resource, "ran_last",
-			      ran_last, "left", r->left, "leftover", is_leftover);
+			      ran_last, "newest", is_known ? r->newest : nullptr, "left", r->left,
+			      "leftover", is_leftover);
 	json_t *file;
 	size_t i;
 
@@ -267,8 +309,12 @@ static void print_result(const struct removal *r)
 		       show_str(file, "what"));
 	if (is_leftover)
 		return;
-	if (ran_last != NULL && json_array_size(r->left) > 0)
-		printf("The guest ran last on %s, so the disks there are the newest.\n", ran_last);
+	if (ran_last != NULL && json_array_size(r->left) > 0 && r->newest != nullptr)
+		printf("The guest ran last on %s.  The newest disks are on %s.\n", ran_last,
+		       r->newest);
+	else if (ran_last != NULL && json_array_size(r->left) > 0)
+		printf("The guest ran last on %s, but any node may have the best disks: keep them all.\n",
+		       ran_last);
 	else if (r->last.rival[0] != '\0')
 		printf("The guest may have run on %s since, so the disks there may be the newest.\n",
 		       r->last.rival);
@@ -325,6 +371,8 @@ static enum ctl_exit remove_everywhere(struct removal *r, char *err, size_t err_
 	struct node_member *self = r->group->self;
 	enum ctl_exit x;
 
+	if (!r->ctl->quiet && r->last.generation > 0)
+		find_newest(r);
 	if (a_witness_keeps_register(r) || r->group->absent > 0 || r->last.vm_id != 0)
 		r->next_vm_id = r->last.vm_id + 1;
 	if (remove_from_cluster(r, err, err_bytes) < 0)

@@ -287,6 +287,8 @@ static int check_rest(struct survey *s)
 	if (rc < 0)
 		return rc;
 	newest = last->generation == 0 && c->source != NULL ? c->source : last->holder;
+	if (last->outdoes_holder[0] != '\0')
+		newest = last->outdoes_holder;
 	if (!c->shared && newest[0] != '\0' && strcmp(newest, s->self) != 0) {
 		point_to(s, newest);
 		return set_err(ERR(s->r), -EREMOTE, "%s has the guest's newest disks", newest);

@@ -66,12 +66,12 @@ static int settle_disks(struct source *s, char *err, size_t err_bytes)
 			"write: take the snapshot on another node");
 	if (!s->current)
 		s->time = (time_t)(found.written_ms / 1000);
-	if (s->current && (found.condition == DISKS_LOST || found.condition == DISKS_REPLACED)) {
+	if (s->current && (found.condition >= DISKS_LOST || disks_lost_writes(&found))) {
 		s->current = false;
 		if (!s->ctl->stale)
 			return set_err(
 				err, err_bytes, -ESTALE,
-				"a disk here is blank or has been replaced since the guest ran: "
+				"a disk here is blank, or was changed or replaced since the guest ran: "
 				"take the snapshot on another node, or add --stale");
 	}
 	return 0;

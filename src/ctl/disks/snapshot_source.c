@@ -141,6 +141,10 @@ static enum ctl_exit find_moment(struct source *s, char *err, size_t err_bytes)
 			"is not a connected backup of the guest: take the snapshot on %s, or add "
 			"--stale",
 			time_text(s->time, text), show_str(status, "peer"));
+	if (json_array_size(json_object_get(json_object_get(status, "verify"), "disputed")) > 0)
+		ctl_warn(
+			"%s: the nodes' disks differ, and the snapshot may get the wrong data: see 'remusctl status %s'",
+			s->ctl->vm, s->ctl->vm);
 	if (x == CTL_DONE && !s->ctl->quiesce)
 		x = await_commit(s, ask_for_checkpoint(s, status), err, err_bytes);
 	json_decref(status);

@@ -97,6 +97,7 @@ static enum ctl_exit switch_on(struct setting *s, const char *dir, struct archiv
 	struct schedule_dir d;
 	json_t *is_text = json_string(dir);
 	enum ctl_exit x;
+	int rc;
 
 	json_decref(is_text);
 	if (is_text == NULL || !config_quote(dir, true, quoted, sizeof(quoted)))
@@ -105,8 +106,13 @@ static enum ctl_exit switch_on(struct setting *s, const char *dir, struct archiv
 			"the directory's name cannot stand in the configuration: use a plainer one");
 	if (cfg->stored == 0)
 		return set_err(ERR(s), CTL_REFUSED, "the VM has no writable disk");
-	x = schedule_dir_open(&d, cfg, dir, true, ERR(s)) < 0 ? CTL_REFUSED :
-								check_nodes(s, dir, d.id);
+	if (schedule_dir_claim(cfg, dir, false, ERR(s)) < 0)
+		return CTL_REFUSED;
+	rc = schedule_dir_open(&d, cfg, dir, true, ERR(s));
+	/* The archives there may be those of an earlier VM of this name. */
+	if (rc == 0 && (cfg->archive_dir == NULL || !node_same_file(cfg->archive_dir, dir)))
+		rc = schedule_dir_renew(&d, dir, ERR(s));
+	x = rc < 0 ? CTL_REFUSED : check_nodes(s, dir, d.id);
 	schedule_dir_close(&d);
 	if (x == CTL_DONE)
 		x = config_change_replace(s->change, "archive_dir", 0, quoted, ERR(s));

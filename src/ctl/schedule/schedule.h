@@ -98,7 +98,13 @@ constexpr unsigned int SCHEDULE_SHARE_S = 20;
 int schedule_dir_open(struct schedule_dir *d, const struct vm_config *cfg, const char *dir,
 		      bool creates, char *err, size_t err_bytes);
 void schedule_dir_close(struct schedule_dir *d);
+/* -EEXIST: the directory is in use by a VM of this name on other nodes.  `writes`: it is ours from now on. */
+[[nodiscard]] int schedule_dir_claim(const struct vm_config *cfg, const char *dir, bool writes,
+				     char *err, size_t err_bytes);
 /* The archives that are there belong to no schedule from now on, and stay. */
+[[nodiscard]] int schedule_dir_renew(struct schedule_dir *d, const char *dir, char *err,
+				     size_t err_bytes);
+/* The same in a job of its own, for the configured directory. */
 [[nodiscard]] enum ctl_exit schedule_dir_retire(const struct ctl *ctl, const struct vm_config *cfg,
 						char *err, size_t err_bytes);
 /* -EAGAIN: another node or process has it.  It lasts until the close. */

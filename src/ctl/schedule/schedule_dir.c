@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "archive.h"
+#include "durable_file.h"
+#include "read_file.h"
 #include "schedule.h"
 #include "util.h"
 
@@ -72,16 +74,62 @@ void schedule_dir_close(struct schedule_dir *d)
 	free(d->archive);
 }
 
+int schedule_dir_renew(struct schedule_dir *d, const char *dir, char *err, size_t err_bytes)
+{
+	int rc = lseek(d->marker, 0, SEEK_SET) < 0 ? -errno : write_id(d->marker);
+
+	if (rc == 0 && pread(d->marker, d->id, sizeof(d->id) - 1, 0) != sizeof(d->id) - 1)
+		rc = -EIO;
+	return rc < 0 ? set_err(err, err_bytes, rc, "%s: %s", dir, strerror(-rc)) : 0;
+}
+
+/* The file has a line for each node of the VM.  Nodes come and go, but not all at once. */
+int schedule_dir_claim(const struct vm_config *cfg, const char *dir, bool writes, char *err,
+		       size_t err_bytes)
+{
+	char path[PATH_MAX], found[VM_NODES_MAX * 256], ours[sizeof(found)] = "\n";
+	bool is_ours = false;
+	ssize_t n;
+	int rc;
+
+	snprintf(path, sizeof(path), "%s/.%s.nodes", dir, cfg->name);
+	job_waits_for(JOB_TARGET);
+	n = read_file_start(found, sizeof(found), "%s", path);
+	if (n < 0 && n != -ENOENT)
+		return set_err(err, err_bytes, (int)n, "%s: %s", path, strerror((int)-n));
+	for (const struct vm_node *node = cfg->listed; node < cfg->listed + cfg->nodes; node++) {
+		char *line = ours + strlen(ours) - 1;
+
+		snprintf(line, 256, "\n%.64s %.128s\n", node->name, node->address);
+		is_ours |= n > 0 && strstr(found, line) != nullptr;
+	}
+	if (n > 0 && !is_ours)
+		return set_err(err, err_bytes, -EEXIST,
+			       "%s has the archives of a VM %s on other nodes: use another "
+			       "directory; if that VM is gone, delete %s",
+			       dir, cfg->name, path);
+	if (!writes || (n > 0 && strcmp(found, ours) == 0))
+		return 0;
+	rc = durable_file_write(path, ours, strlen(ours));
+	/* Another node of the VM may write the same just now. */
+	if (rc < 0 && access(path, F_OK) < 0)
+		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
+	return 0;
+}
+
 static enum ctl_exit draw_new_id(const struct ctl *, void *ctx, char *err, size_t err_bytes)
 {
 	const struct vm_config *cfg = *(const struct vm_config **)ctx;
 	struct schedule_dir d;
 	int rc = schedule_dir_open(&d, cfg, cfg->archive_dir, false, err, err_bytes);
 
-	if (rc == 0 && (rc = write_id(d.marker)) < 0)
-		set_err(err, err_bytes, rc, "%s: %s", cfg->archive_dir, strerror(-rc));
+	/* A directory of another cluster's VM stays as it is. */
+	if (rc == 0)
+		rc = schedule_dir_claim(cfg, cfg->archive_dir, false, err, err_bytes);
+	if (rc == 0)
+		rc = schedule_dir_renew(&d, cfg->archive_dir, err, err_bytes);
 	schedule_dir_close(&d);
-	return rc < 0 ? CTL_REFUSED : CTL_DONE;
+	return rc < 0 && rc != -EEXIST ? CTL_REFUSED : CTL_DONE;
 }
 
 enum ctl_exit schedule_dir_retire(const struct ctl *ctl, const struct vm_config *cfg, char *err,

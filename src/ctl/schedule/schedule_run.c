@@ -184,6 +184,8 @@ static enum ctl_exit look(const struct ctl *ctl, void *ctx, char *err, size_t er
 	int rc = schedule_dir_open(&d, l->cfg, l->cfg->archive_dir, false, err, err_bytes);
 
 	if (rc == 0)
+		rc = schedule_dir_claim(l->cfg, l->cfg->archive_dir, true, err, err_bytes);
+	if (rc == 0)
 		rc = schedule_dir_list(&d, err, err_bytes);
 	if (rc == 0) {
 		note_newest(l, &d);

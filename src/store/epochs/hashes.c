@@ -354,7 +354,8 @@ static void check_units(struct hashes *h, const struct hash_row *row, size_t uni
 
 		if (is_valid && is_quiet)
 			expected[i] = le64toh(slot[i]);
-		is_new[i] = !is_valid && is_quiet && found[i] != HASH_UNREADABLE;
+		is_new[i] = !row->records_nothing && !is_valid && is_quiet &&
+			    found[i] != HASH_UNREADABLE;
 		if (is_new[i] && slot[i] != htole64(found[i])) {
 			slot[i] = htole64(found[i]);
 			differs = true;

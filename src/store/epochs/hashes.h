@@ -66,6 +66,7 @@ struct hash_row {
 	const struct hash_watch *watch; /* NULL: nobody else writes */
 	unsigned int disk;
 	uint64_t offset, bytes;
+	bool records_nothing; /* the reader may be within a write */
 };
 
 /* `found` has the hash of each unit as it was read.  `expected` gets the valid one, or else the same,

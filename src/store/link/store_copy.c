@@ -275,7 +275,7 @@ static uint64_t find_damage(struct sending *x, const struct piece *p, const uint
 	is_on_disk = s->epochs.link == x->link && !held_any(s->epochs.held, p->disk);
 	pthread_rwlock_unlock(&s->epochs.lock);
 	for (; is_on_disk && from < p->bytes; from += HASH_UNIT_MAX) {
-		const struct hash_row rest = { &x->watch, p->disk, p->at + from, p->bytes - from };
+		const struct hash_row rest = { &x->watch, p->disk, p->at + from, p->bytes - from, false };
 
 		from += hashes_check_data(store_hashes(s), &rest, data != NULL ? data + from : NULL);
 		if (!backup_is_blank)

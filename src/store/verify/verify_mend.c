@@ -99,7 +99,8 @@ static bool overwrite(struct store *s, struct unit *u, const struct hash_watch *
 		  backing_flush(s->disks.backing) == 0;
 	if (is_done)
 		hashes_check_data(store_hashes(s),
-				  &(struct hash_row){ nullptr, u->disk, u->at, u->bytes }, u->data);
+				  &(struct hash_row){ nullptr, u->disk, u->at, u->bytes, false },
+				  u->data);
 	pthread_mutex_unlock(&s->disks.lock);
 	return is_done;
 }

@@ -66,7 +66,7 @@ static void check_hashes(struct verify_worker *w, const struct hash_watch *watch
 
 	memcpy(w->expected, w->ours.digest, a->units * sizeof(w->expected[0]));
 	for (size_t i = 0, n; a->unit_log2 == VERIFY_UNIT_LOG2 && i < a->units; i += n) {
-		struct hash_row row = { watch, a->disk, unit_offset(a, i), 0 };
+		struct hash_row row = { watch, a->disk, unit_offset(a, i), 0, false };
 
 		for (n = 1; i + n < a->units && a->unit[i + n] == a->unit[i] + n;)
 			n++;

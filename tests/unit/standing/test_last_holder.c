@@ -187,6 +187,23 @@ static void a_removed_vm_counts_for_nothing(void **)
 	assert_false(judged(known(NEVER, old, NONE(BEGIN, ""))).self_is_leftover);
 }
 
+static void a_backup_shows_that_its_primary_was_rolled_back(void **)
+{
+	struct holder_facts f = known(PAIR(4), NONE(2, ""), NEVER);
+
+	assert_string_equal(judged(f).outdoes_holder, "a");
+	assert_string_equal(judged(known(PAIR(4), PAIR(4), NEVER)).outdoes_holder, "");
+	assert_string_equal(judged(known(ALONE(4, "b"), PAIR(2), NEVER)).outdoes_holder, "");
+	assert_string_equal(judged(known(PAIR(4), NONE(2, ""), ALONE(5, "a"))).outdoes_holder, "");
+	assert_string_equal(
+		judged(known(PROTECTED(4, "c", "a"), PAIR(2), ALONE(5, "b"))).outdoes_holder, "");
+	assert_string_equal(
+		judged(known(PAIR(4), NEVER, ALONE(GENERATIONS_PER_VM + 1, "b"))).outdoes_holder,
+		"");
+	f.node[1].answers = false;
+	assert_string_equal(judged(f).outdoes_holder, "");
+}
+
 int main()
 {
 	const struct CMUnitTest tests[] = {
@@ -199,6 +216,7 @@ int main()
 		cmocka_unit_test(the_clusters_end_comes_after_each_holder),
 		cmocka_unit_test(the_verdict_tells_its_source),
 		cmocka_unit_test(a_removed_vm_counts_for_nothing),
+		cmocka_unit_test(a_backup_shows_that_its_primary_was_rolled_back),
 	};
 
 	return cmocka_run_group_tests(tests, nullptr, nullptr);

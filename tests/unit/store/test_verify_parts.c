@@ -284,6 +284,7 @@ static void the_status_word(void **state)
 					  8,
 					  9,
 					  10,
+					  5,
 					  true,
 					  {},
 					  {} };
