@@ -39,7 +39,7 @@ trio_vm() {
 
 # The file names the nodes, or replication would use corosync's network.  adopt adds its defaults to
 # a file without a key.
-trio_adopt() {
+trio_adopt() { # VM [SED [OPTION...]]
 	local n conf
 	conf=$(host_dir alpha etc)/$1.conf
 	vm_files "$1"
@@ -48,7 +48,7 @@ trio_adopt() {
 	for n in "${NODES[@]:2}"; do
 		echo "node = $n 10.77.1.${NODE_ID[$n]}:${VM_PORT[$1]}"
 	done >>"$conf"
-	on alpha timeout 400 remusctl adopt "$1"
+	on alpha timeout 400 remusctl adopt "$1" "${@:3}"
 }
 
 # WORD...: for remusctl witness, typed on the spare.

@@ -89,3 +89,16 @@ ctl a status vm1 | grep -q '^  risk .*damaged data' || fail "$step: the status i
 refuses "" a verify
 run a source
 eventually "the order ends the warning" ctl a verify vm1 --config-dir "$dir/a"
+
+begin "the rest of a larger volume keeps no data of its former user"
+fresh
+image "$dir/a.drive" 7
+image "$dir/b.drive" 9 40M
+qemu-io -f raw -c "write -q -P 9 36M 1M" "$dir/b.drive"
+volume a "$dir/a.drive"
+volume b "$dir/b.drive"
+idle a b
+boots a
+run a source
+protects a
+has b 0 36M || fail "$step: it does"

@@ -139,6 +139,50 @@ int last_holder_find(struct last_inquiry *out, const struct ctl *ctl, const stru
 	return rc;
 }
 
+/* remusd asks only a remusd.  With one on the other node, the two compare their disks. */
+static const char *unasked_holder(const struct ctl *ctl, const struct vm_config *cfg,
+				  struct node_group *g)
+{
+	struct last_inquiry q;
+	char ignored[8]; /* remusd reports a ticket that it cannot read */
+
+	if (last_holder_glance(&q, ctl, cfg, g, nullptr, ignored, sizeof(ignored)) < 0 ||
+	    !last_holder_excludes_self(&q.last, &q.facts.node[0]))
+		return nullptr;
+	for (const struct node_ticket *n = q.facts.node; n < q.facts.node + q.facts.nodes; n++)
+		if (n->answers && n != q.facts.node &&
+		    node_group_status(g, node_group_member(g, n->name)) != nullptr)
+			return nullptr;
+	return q.last.known_by[0] != '\0' ? q.last.known_by : nullptr;
+}
+
+int ctl_check_first_boot(const struct ctl *ctl, char *err, size_t err_bytes)
+{
+	char path[PATH_MAX], ignored[8];
+	struct vm_config *cfg = nullptr;
+	struct node_look look = {};
+	const char *other = nullptr;
+	struct ticket own;
+	int rc = 0;
+
+	snprintf(path, sizeof(path), "%s/%s.conf", ctl->config_dir, ctl->vm);
+	if (vm_config_load_text(&cfg, path, ignored, sizeof(ignored)) == 0 && cfg->stored > 0 &&
+	    !cfg->shared && strcmp(cfg->arbiter, "operator") == 0 &&
+	    ticket_load(&own, node_ticket_path(cfg, path), ignored, sizeof(ignored)) == 0 &&
+	    own.generation == 0 && node_look(&look, ctl) != nullptr)
+		other = unasked_holder(ctl, cfg, look.group);
+	if (other != nullptr)
+		rc = set_err(
+			err, err_bytes, -ESTALE,
+			"this node has no record of the guest, which has run with %s: start "
+			"remusd there, so that the disks are compared; --accept-data-loss boots "
+			"from those here",
+			other);
+	node_group_close(look.group);
+	vm_config_free(cfg);
+	return rc;
+}
+
 int ctl_check_resource(const struct ctl *ctl, struct cluster *c, char *err, size_t err_bytes)
 {
 	const char *config, *dir;

@@ -15,12 +15,15 @@ fake_is_settled() {
 	done
 }
 
+fake_adopt() { # OPTION...
+	VM_DISK=64M trio_adopt vm1 '/^kernel\|^initrd\|^append\|^console/d
+		s/^memory.*/memory = 8M\ndriver = fake\ngate = relay/' "$@"
+}
+
 fake_adopted_on() { # NODE...
-	local VM_DISK=64M
 	VMS=(vm1) NODES=("$@") TOKEN_MS=5000 TOKEN_ROUNDS=2 SPARE=
 	trio_cluster "$@"
-	trio_adopt vm1 '/^kernel\|^initrd\|^append\|^console/d
-		s/^memory.*/memory = 8M\ndriver = fake\ngate = relay/'
+	fake_adopt
 	fake_is_settled
 }
 
@@ -154,4 +157,28 @@ case_a_pair_restored_alone() {
 	fake_is_settled
 	[ "$(fake_boots)" = "$boots" ] || die "the node that has returned has ended the guest"
 	! fake_has_write "$P" || die "the guest has the data from before the restore"
+}
+
+# the last holder misses the VM's removal, and returns to a new VM of that name (fresh)
+case_a_namesake() {
+	fake_adopted_on alpha beta gamma
+	ctl_says alpha 0 "" move vm1 --to gamma -t 200
+	fake_is_settled
+	fake_writes gamma
+	on alpha pcs resource disable vm1-clone --wait=200
+	power_cut gamma
+	QUERY=alpha wait_for 240 "gamma fenced" offline gamma
+	ctl_says alpha 0 "remove: done" remove vm1 --without gamma
+	! fake_adopt --without gamma --timeout 20 || die "protected with two of three witnesses"
+	wait_for 120 "the new VM" fake_runs_on alpha
+	on alpha pcs resource disable vm1-clone --wait=200
+	power_on gamma
+	QUERY=alpha wait_for 120 "gamma back" eval "! offline gamma"
+	on alpha pcs resource enable vm1-clone
+	wait_for 240 "the new VM" eval 'P=$(where_promoted vm1-clone) && [ -n "$P" ] && fake_runs_on "$P"'
+	[ "$P" != gamma ] && ! fake_has_write "$P" || die "the removed VM has booted"
+	ctl_says gamma 0 "today's vm1 is unchanged" remove vm1 --without alpha,beta
+	fake_runs_on "$P" || die "the new VM has ended"
+	ctl_says alpha 0 "done" reconcile
+	wait_for 240 "the new VM protected" protected_without gamma
 }
