@@ -211,7 +211,6 @@ bool ticket_has_newest(const struct ticket *now, const struct ticket *known, con
 	const struct holder_facts f = {
 		.node = { { .name = node, .answers = true, .ticket = *known } },
 		.nodes = 1,
-		.uses_witnesses = true,
 		.has_register = true,
 		.of_register = *now
 	};

@@ -78,7 +78,8 @@ domain_install() {
 	cp "$GUEST_KERNEL" "$images/kernel"
 	domain_initrd >"$images/initrd"
 	[ $# -gt 0 ] || set -- --graphics vnc
-	on alpha virt-install -q --virt-type qemu --name web --memory 256 --osinfo debian11 --import \
+	# One vCPU, for the races of QEMU's emulation: remus-requirements(7).
+	on alpha virt-install -q --virt-type qemu --name web --memory 256 --vcpus 1 --osinfo debian11 --import \
 		--disk "$LIBVIRT_IMAGES/web.qcow2" --network "bridge=br0${DOMAIN_NIC:-}" --noautoconsole "$@" \
 		--boot "kernel=$LIBVIRT_IMAGES/kernel,initrd=$LIBVIRT_IMAGES/initrd,kernel_args='$append'"
 	wait_for 180 "an answer of web" vm_ping web

@@ -204,6 +204,31 @@ static void a_backup_shows_that_its_primary_was_rolled_back(void **)
 	assert_string_equal(judged(f).outdoes_holder, "");
 }
 
+static void the_order_of_the_nodes_does_not_matter(void **)
+{
+	assert_string_equal(judged(known(ALONE(3, "a"), ALONE(2, "b"), NEVER)).holder, "a");
+	assert_string_equal(judged(known(PROTECTED(2, "b", ""), PAIR(2), NEVER)).backup, "a");
+}
+
+static const char *unasked_beside(struct ticket cluster)
+{
+	struct holder_facts f = known(NEVER, NEVER, cluster);
+
+	f.node[1].answers = false;
+	return judged(f).unasked[0] != '\0' ? "b" : "";
+}
+
+static void a_silent_node_matters_if_the_cluster_names_nobody(void **)
+{
+	const struct last_holder named = judged(known(NEVER, NEVER, ALONE(2, "b")));
+
+	assert_string_equal(unasked_beside(NONE(2, "")), "b");
+	assert_string_equal(unasked_beside(ALONE(2, "a")), "");
+	assert_string_equal(unasked_beside(NEVER), "");
+	assert_true(last_holder_includes(&named, "b"));
+	assert_false(last_holder_includes(&named, "a"));
+}
+
 int main()
 {
 	const struct CMUnitTest tests[] = {
@@ -217,6 +242,8 @@ int main()
 		cmocka_unit_test(the_verdict_tells_its_source),
 		cmocka_unit_test(a_removed_vm_counts_for_nothing),
 		cmocka_unit_test(a_backup_shows_that_its_primary_was_rolled_back),
+		cmocka_unit_test(the_order_of_the_nodes_does_not_matter),
+		cmocka_unit_test(a_silent_node_matters_if_the_cluster_names_nobody),
 	};
 
 	return cmocka_run_group_tests(tests, nullptr, nullptr);
