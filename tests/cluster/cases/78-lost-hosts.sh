@@ -179,6 +179,7 @@ case_a_namesake() {
 	[ "$P" != gamma ] && ! fake_has_write "$P" || die "the removed VM has booted"
 	ctl_says gamma 0 "today's vm1 is unchanged" remove vm1 --without alpha,beta
 	fake_runs_on "$P" || die "the new VM has ended"
+	quiet gamma rm /var/lib/remus/vm1.img
 	ctl_says alpha 0 "done" reconcile
 	wait_for 240 "the new VM protected" protected_without gamma
 }
