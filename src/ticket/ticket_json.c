@@ -24,7 +24,7 @@ static int name_from(char *out, const json_t *o, const char *key)
 
 	if (s == NULL || strlen(s) > VM_NAME_MAX)
 		return -EBADMSG;
-	strcpy(out, s);
+	memcpy(out, s, strlen(s) + 1);
 	return 0;
 }
 

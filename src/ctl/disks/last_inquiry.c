@@ -104,7 +104,7 @@ int last_holder_glance(struct last_inquiry *out, const struct ctl *ctl, const st
 	char path[PATH_MAX];
 	int rc;
 
-	*out = (struct last_inquiry){};
+	*out = (struct last_inquiry){ .last.known_by = "" };
 	if (self < 0)
 		return set_err(err, err_bytes, -ENOENT, "%s has no line for this node", cfg->path);
 	rc = ticket_load(&f->node[0].ticket, node_ticket_path(cfg, path), err, err_bytes);

@@ -253,7 +253,7 @@ static enum ctl_exit check_nodes(struct restore *r, const struct restore_input *
 	else if (restore_check_node(r, &look) < 0 ||
 		 (r->cfg->paired && may_leave_disks(r, in) && restore_check_peer(r, &look) < 0))
 		x = turn_elsewhere(r);
-	else if (restore_check_replaced(r, &look) < 0)
+	if (x == CTL_DONE && r->remote == NULL && restore_check_replaced(r, &look) < 0)
 		x = CTL_REFUSED;
 	node_group_close(look.group);
 	return x;

@@ -349,18 +349,22 @@ static int give_up(struct undo *u, int cause)
 }
 
 /* Only whole units count. */
-static int mark_saved(void *ctx, const struct run *r)
+static void note_saved(const struct undo *u, unsigned int disk, uint64_t offset, uint64_t bytes)
 {
-	const struct undo *u = ctx;
-	const uint64_t unit = u->config.unit_bytes, from = (r->offset + unit - 1) / unit * unit;
-	uint64_t to = r->offset + r->bytes;
+	const uint64_t unit = u->config.unit_bytes, from = (offset + unit - 1) / unit * unit;
+	uint64_t to = offset + bytes;
 
-	if (r->disk >= HELD_DISKS_MAX || to > u->copy.disk_bytes[r->disk])
-		return 0;
-	if (to < u->copy.disk_bytes[r->disk])
+	if (disk >= HELD_DISKS_MAX || to > u->copy.disk_bytes[disk])
+		return;
+	if (to < u->copy.disk_bytes[disk])
 		to -= to % unit;
 	if (from < to)
-		todo_mark(u->saved[r->disk], from, to - from);
+		todo_mark(u->saved[disk], from, to - from);
+}
+
+static int mark_saved(void *ctx, const struct run *r)
+{
+	note_saved(ctx, r->disk, r->offset, r->bytes);
 	return 0;
 }
 
@@ -411,7 +415,7 @@ static void add_entry(struct undo *u, struct entry e)
 		u->buffered += e.bytes;
 		u->data_bytes += e.bytes;
 	}
-	mark_saved(u, &(struct run){ .disk = e.disk, .offset = e.offset, .bytes = e.bytes });
+	note_saved(u, e.disk, e.offset, e.bytes);
 }
 
 /* `old` has the unit.  The block begins so far into it. */
