@@ -52,6 +52,7 @@ static json_t *status(enum vm_role role, enum vm_state state)
 		.tracker = "", .gate_name = "", .epochs = 12, .lag_ms = 1500,
 		.pause_us = { 4000, 9000, 31000 }, .dirty_pages = { 2, 3, 4 },
 		.sync_done_pages = 1, .sync_total_pages = 4, .bytes_sent = 5000000000,
+		.link_up = state == STATE_PROTECTED,
 		.gate = { .held_bytes = 1514, .dropped = 3 }, .disks = "failing",
 	};
 
