@@ -105,7 +105,7 @@ int restore_check_new(struct restore *r);
 
 /* For a restore of only some disks of a pair.  Refuses if the peer is known to have newer ones. */
 int restore_check_peer(struct restore *r, struct node_look *look);
-/* No path, on any node, leads to another disk than the guest had. */
+/* No path, on any node, leads to another volume than the guest had. */
 [[nodiscard]] int restore_check_replaced(struct restore *r, struct node_look *look);
 /* "answer", with the summary as in the store's status.  With "older_than", a node, the disks here do not boot
  * any more.  A remusd that has the disks is an error; with "with_remusd" (since 0.6.0) it is told instead,

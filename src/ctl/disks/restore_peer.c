@@ -176,8 +176,13 @@ int restore_check_peer(struct restore *r, struct node_look *look)
 	return g != NULL ? compare_with_peer(r, g, peer) : 0;
 }
 
-/* A path that leads to another volume, with content, may lead to another VM's.  The restore would overwrite
- * it here, and permit that on the other nodes.  A node that cannot open its disks has none of those. */
+/* The names of devices change by accident, and clones of one template look alike to disk_match(). */
+static bool has_other_volume(const struct disk_summary *s)
+{
+	return s->condition == DISKS_REPLACED && (s->affected & s->content & ~s->files) != 0;
+}
+
+/* The restore would overwrite it here, and permit that on the other nodes. */
 int restore_check_replaced(struct restore *r, struct node_look *look)
 {
 	struct node_group *g = r->ctl->dry_run ? nullptr : node_look(look, r->ctl);
@@ -186,18 +191,17 @@ int restore_check_replaced(struct restore *r, struct node_look *look)
 
 	if (g == nullptr || g->self == nullptr)
 		return 0;
-	if (ask_summary(g, g->self, &here) > 0 && here.condition == DISKS_REPLACED && !names_target)
+	if (ask_summary(g, g->self, &here) > 0 && has_other_volume(&here) && !names_target)
 		return set_err(
 			ERR(r), -EXDEV,
-			"a path here leads to another disk than the guest had, with content: "
+			"a path here leads to another volume than the guest had, with content: "
 			"correct the path; to overwrite that disk, name it with --map or --disk");
 	for (struct node_member *m = g->member; m < g->member + g->members; m++)
-		if (m != g->self && ask_summary(g, m, &there) > 0 &&
-		    there.condition == DISKS_REPLACED &&
+		if (m != g->self && ask_summary(g, m, &there) > 0 && has_other_volume(&there) &&
 		    disks_may_overwrite(&here, &there) != OVERWRITE_YES)
 			return set_err(
 				ERR(r), -EXDEV,
-				"a path on %s leads to another disk than the guest had, which "
+				"a path on %s leads to another volume than the guest had, which "
 				"would be overwritten: correct the path, or make that disk blank",
 				m->node.name);
 	return 0;
