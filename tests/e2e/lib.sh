@@ -50,7 +50,7 @@ pair_up() {
 	pair_begin "$@"
 	echo "remusd on both after $((EPOCHSECONDS - begin)) s"
 	must alpha start "$VM"
-	wait_until 60 vm_answers || die "the guest does not answer"
+	wait_until 240 vm_answers || die "the guest does not answer" # an emulated boot beside other labs
 	[ "$(vm_accel_on alpha)" = "$(vm_accel)" ] || die "accel is not $(vm_accel)"
 	echo "the guest answers after $((EPOCHSECONDS - begin)) s"
 	protect_from alpha
