@@ -48,6 +48,8 @@ STORE_SOURCES = \
 	src/store/change/store_new.h \
 	src/store/change/store_resize.c \
 	src/store/change/store_resize.h \
+	src/store/change/store_sizes.c \
+	src/store/change/store_sizes.h \
 	src/store/change/store_still.c \
 	src/store/change/store_still.h \
 	src/store/epochs/backing.c \
@@ -135,6 +137,7 @@ STORE_SOURCES = \
 	src/store/verify/verify.h \
 	src/store/verify/verify_batch.c \
 	src/store/verify/verify_batch.h \
+	src/store/verify/verify_guest.c \
 	src/store/verify/verify_link.c \
 	src/store/verify/verify_mend.c \
 	src/store/verify/verify_msg.c \

@@ -16,10 +16,18 @@
 #include "util.h"
 #include "verify.h"
 
-int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t offset,
-		  void *buf, uint64_t bytes)
+typedef int disk_reader(struct store *s, unsigned int disk, uint64_t offset, void *buf, size_t bytes);
+
+static int read_as_it_is(struct store *s, unsigned int disk, uint64_t offset, void *buf, size_t bytes)
 {
 	const struct store_file f = store_disk(s, disk);
+
+	return store_file_read(&f, offset, buf, bytes);
+}
+
+static int read_by(disk_reader *read_disk, struct store *s, uint64_t epoch, unsigned int disk,
+		   uint64_t offset, void *buf, uint64_t bytes)
+{
 	char *to = buf;
 
 	while (bytes > 0) {
@@ -35,7 +43,7 @@ int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t o
 		/* What is not held is on the disk, and stays as new there: an epoch is
 		 * dropped after it was written. */
 		if (n > 0 && !here)
-			rc = store_file_read(&f, offset, to, (size_t)n);
+			rc = read_disk(s, disk, offset, to, (size_t)n);
 		if (rc != 0) {
 			s->unread = rc;
 			s->unread_ms = now_boot_ms();
@@ -52,11 +60,18 @@ int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t o
 	return 0;
 }
 
+int store_read_at(struct store *s, uint64_t epoch, unsigned int disk, uint64_t offset,
+		  void *buf, uint64_t bytes)
+{
+	return read_by(read_as_it_is, s, epoch, disk, offset, buf, bytes);
+}
+
 int store_read(struct store *s, unsigned int disk, uint64_t offset, void *buf,
 	       uint64_t bytes)
 {
 	const uint64_t epoch = store_blocks_epoch(s, disk, offset, bytes);
-	int rc = store_read_at(s, STORE_NEWEST, disk, offset, buf, bytes);
+	int rc = read_by(s->verifier != NULL ? verify_read_for_guest : read_as_it_is, s, STORE_NEWEST,
+			 disk, offset, buf, bytes);
 
 	if (rc == 0)
 		s->reads++;
@@ -71,18 +86,18 @@ uint64_t store_reads(const struct store *s)
 }
 
 /* Past the journal; `epochs` is held for reading.  Of zeroes only a slice is written, so that
- * a pause need not wait for the rest; *r becomes that rest. */
+ * a pause need not wait for the rest; *r becomes that rest.  1: clear_landmarks() comes first. */
 static int put_through(struct store *s, struct run *r)
 {
 	struct run part = *r;
 	int rc;
 
 	pthread_mutex_lock(&s->marks.lock);
-	rc = store_depart(s);
+	rc = backing_through_is_cleared(s->disks.backing, r) ? store_depart(s) : 1;
 	if (rc == 0)
 		rc = backing_through_mark(s->disks.backing, r);
 	pthread_mutex_unlock(&s->marks.lock);
-	if (rc == -ERANGE)
+	if (rc == 1 || rc == -ERANGE)
 		return rc;
 	if (r->kind != EXTENT_DATA)
 		part.bytes = disk_zero_slice(r->offset, r->bytes);
@@ -100,6 +115,22 @@ static int put_through(struct store *s, struct run *r)
 		todo_mark(s->epochs.todo[r->disk], part.offset, part.bytes);
 	r->offset += part.bytes;
 	r->bytes -= part.bytes;
+	return rc;
+}
+
+static int clear_landmarks(struct store *s, const struct run *r)
+{
+	int rc = 0;
+
+	pthread_mutex_lock(&s->disks.lock);
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	pthread_mutex_lock(&s->marks.lock);
+	if (s->epochs.mode == STORE_THROUGH)
+		rc = backing_through_clear(s->disks.backing, r);
+	pthread_mutex_unlock(&s->marks.lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	pthread_mutex_unlock(&s->disks.lock);
+	s->refused[r->disk] = rc;
 	return rc;
 }
 
@@ -178,6 +209,8 @@ static int put(struct store *s, const struct run *whole, uint64_t *position)
 		if (mode == STORE_THROUGH)
 			rc = put_through(s, r);
 		pthread_rwlock_unlock(&s->epochs.lock);
+		if (rc == 1)
+			rc = clear_landmarks(s, r);
 		if (mode == STORE_THROUGH && (rc != 0 || r->bytes == 0))
 			return rc;
 		if (mode == STORE_THROUGH)

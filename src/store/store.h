@@ -136,6 +136,12 @@ struct store_image {
 int store_snapshot(struct store *s, const struct store_image *image, unsigned int images,
 		   bool (*wanted)(void *ctx), void *ctx, char *err, size_t err_bytes);
 
+/* The nodes are known to differ, and nobody has said which is right. */
+[[nodiscard]] bool store_is_disputed(struct store *s);
+/* Reads a disk from *at to `end`, and advances *at.  -EBADMSG: the unit at *at has lost its hash,
+ * which is on record for a repair; or the disk's error. */
+[[nodiscard]] int store_check_hashes(struct store *s, unsigned int disk, uint64_t *at, uint64_t end);
+
 /* ---- which disks these are (guard.h); shared disks are not checked ---- */
 
 /* False: the disks are shared. */
@@ -167,6 +173,8 @@ int store_name_source(struct store *s, uint64_t peer_changed_ms);
  * -ESTALE, and nothing is done, unless the others are whole and as the guest has left them. */
 int store_restore_begin(struct store *s, uint32_t disks);
 int store_restore_end(struct store *s);
+/* After store_restore_begin(): the disk gets an image of so many bytes. */
+[[nodiscard]] int store_restore_make_room(struct store *s, unsigned int disk, uint64_t bytes);
 
 enum store_link_state { STORE_LINK_NONE, STORE_LINK_STATE, STORE_LINK_COPYING,
 			STORE_LINK_STEADY };

@@ -49,6 +49,7 @@ static struct culprit find_culprit(const struct store *s, int rc)
 	consider(&c, &s->formers_file, "the file ", "formers", state);
 	consider(&c, &s->undo_file, "the file ", "undo", state);
 	consider(&c, &s->hashes_file, "the file ", "hashes", state);
+	consider(&c, &s->sizes.file, "the file ", "sizes", state);
 	return c;
 }
 

@@ -395,6 +395,8 @@ static int watch_once(struct store *s, struct watching *w, bool closed)
 	if (rc == 0 && now_boot_ms() - w->refreshed_ms >= REFRESH_MS) {
 		w->refreshed_ms = now_boot_ms();
 		rc = guard_refresh(s->guard, false);
+		if (rc == 0)
+			rc = store_renew_landmarks(s);
 	}
 	if (rc == 0)
 		rc = guard_digest(s->guard, DIGEST_STEP_BYTES);

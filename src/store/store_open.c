@@ -206,6 +206,8 @@ static int check_disks(struct store *s)
 		rc = hashes_void(store_hashes(s));
 	if (rc == 0)
 		rc = pairing_open(s->disks.backing, &s->disks.pair);
+	if (rc == 0 && found.condition == DISKS_KNOWN)
+		rc = store_sizes_keep(s);
 	return rc == 0 ? store_recover(s) : rc;
 }
 
@@ -221,7 +223,6 @@ static int open_backing(struct store *s, int dir)
 		.region_bytes = s->region_bytes,
 		.journal = own(s, &s->journal),
 		.journal_bytes = s->journal.bytes,
-		.formers = store_formers_config(s),
 		.lazy = s->config.lazy,
 		.shared = s->config.shared,
 	};
@@ -238,8 +239,11 @@ static int open_backing(struct store *s, int dir)
 		snapshot_init(&s->snapshot[i], &disk, s->disk[i].bytes, hole);
 	}
 	rc = store_guard_open(s, dir, store_files_key(s));
+	if (rc == 0)
+		rc = store_sizes_open(s, dir);
 	if (rc != 0)
 		return rc;
+	c.formers = store_formers_config(s);
 	for (unsigned int i = 0; i < c.disks; i++)
 		c.disk[i] = store_backing_disk(s, i, s->disk[i].bytes);
 	if (!s->config.shared)
@@ -314,7 +318,8 @@ int store_open(struct store **out, const struct store_config *c, char *err,
 	if (c->shared)
 		s->config.formers = 0;
 	s->journal.fd = s->spill.fd = s->pair_file.fd = s->formers_file.fd = -1;
-	s->undo_file.fd = s->hashes_file.fd = s->erasing.undo_fd = -1;
+	s->undo_file.fd = s->hashes_file.fd = s->erasing.undo_fd = s->sizes.file.fd = -1;
+	pthread_mutex_init(&s->sizes.lock, NULL);
 	pthread_mutex_init(&s->erasing.lock, NULL);
 	s->news = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	for (unsigned int i = 0; i < HELD_DISKS_MAX; i++)
@@ -394,6 +399,8 @@ void store_close(struct store *s)
 	disk_file_close(&s->formers_file);
 	disk_file_close(&s->undo_file);
 	disk_file_close(&s->hashes_file);
+	disk_file_close(&s->sizes.file);
+	pthread_mutex_destroy(&s->sizes.lock);
 	if (s->erasing.undo_fd >= 0)
 		close(s->erasing.undo_fd);
 	pthread_mutex_destroy(&s->erasing.lock);

@@ -14,6 +14,7 @@
  *	store_link.c	a link's socket; _send.c, _stream.c and _copy.c the primary's, _take.c the backup's
  *	store_formers.c	former copies, from the primary to the backup
  *	store_resize.c	a disk grows; store_peer.c has the backup take part
+ *	store_sizes.c	how much of a larger volume is the guest's
  *	store_new.c	a disk that is to be attached; store_members.c: it joins, or one leaves
  *
  * Each lock is in a struct with what it guards, and is called by that struct's name.  They are
@@ -37,6 +38,7 @@
 #include "store_limits.h"
 #include "store_new.h"
 #include "store_page.h"
+#include "store_sizes.h"
 #include "thread.h"
 #include "todo.h"
 
@@ -62,7 +64,7 @@ struct store {
 	struct disk_file disk[HELD_DISKS_MAX], map[HELD_DISKS_MAX], journal, spill,
 		pair_file, formers_file, undo_file, hashes_file;
 	uint64_t region_bytes;
-	_Atomic bool has_damage, lacks_undo; /* enum disk_risk */
+	_Atomic bool lacks_undo; /* enum disk_risk */
 	struct snapshot snapshot[HELD_DISKS_MAX]; /* in front of the disks */
 	struct checked_disk checked[HELD_DISKS_MAX];
 	struct disk_identity identity[HELD_DISKS_MAX];
@@ -75,6 +77,7 @@ struct store {
 	int news;	      /* an eventfd for the link */
 
 	struct store_limits limits;
+	struct store_sizes sizes;
 
 	/* Under no lock: */
 	_Atomic uint64_t peer_changed_ms; /* of the last summary that a link brought */
@@ -228,6 +231,8 @@ int store_recover(struct store *s); /* what the journal has: to the disks, or ma
 /* At the start, before the journal is applied: completes the progress, and checks it against the
  * disks. */
 int store_check_progress(struct store *s);
+/* About every half minute, by one thread: a guest without a backup gets newer landmarks. */
+[[nodiscard]] int store_renew_landmarks(struct store *s);
 /* `accepting`, `disks`, and `epochs` for writing. */
 void store_lock_all(struct store *s);
 void store_unlock_all(struct store *s);

@@ -5,6 +5,7 @@
 
 #include "pairing.h"
 #include "store_priv.h"
+#include "store_resize.h"
 #include "store_undo.h"
 #include "util.h"
 #include "verify.h"
@@ -74,6 +75,8 @@ int store_forget_pairs(struct store *s)
 	int rc = pair_forget(&s->disks.pair, store_files_key(s));
 
 	backing_drop_landmarks(s->disks.backing);
+	if (rc == 0)
+		rc = backing_store_progress(s->disks.backing);
 	return rc == 0 ? pairing_open(s->disks.backing, &s->disks.pair) : rc;
 }
 
@@ -90,17 +93,61 @@ static void assume_progress(struct store *s, const struct lineage *l)
 	backing_set_progress(s->disks.backing, &p);
 }
 
-/* Whether all writes since the landmarks came through the journal.  Any other begins with a copy or
- * an id of our own; a shutdown gives both nodes one more id. */
+/* Whether the landmarks know of all writes since.  Under version 0.5.0 those must have come through
+ * the journal.  Any other begins with a copy or an id of our own; a shutdown gives both nodes one more id. */
 static bool landmarks_hold(const struct store *s, const struct disk_summary *now)
 {
 	const struct pair *pair = &s->disks.pair;
 
-	return now->condition == DISKS_KNOWN && !guard_regrouped(s->guard) && pair->whole &&
-	       pair->id != 0 && pair->id == now->progress.pair && pair->offered == 0 &&
+	if (now->condition != DISKS_KNOWN || guard_regrouped(s->guard) || !pair->whole ||
+	    pair->id == 0)
+		return false;
+	if (backing_has_kept_landmarks(s->disks.backing))
+		return true;
+	return pair->id == now->progress.pair && pair->offered == 0 &&
 	       pair->progress.pair != pair->id && /* not taken up again */
 	       (now->lineage.flags & LINEAGE_UNSHARED) == 0 &&
 	       now->lineage.count - now->progress.line.count <= 1;
+}
+
+/* A write that hangs must not keep all other requests waiting behind this lock: the next time will do. */
+static int renew_landmarks(struct store *s, struct landmarks *read)
+{
+	constexpr uint64_t NS_PER_S = 1000 * NS_PER_MS;
+	const uint64_t until_ns = now_mono_ns() + 50 * NS_PER_MS;
+	const struct timespec until = { (time_t)(until_ns / NS_PER_S),
+					(long)(until_ns % NS_PER_S) };
+
+	if (pthread_rwlock_clockwrlock(&s->epochs.lock, CLOCK_MONOTONIC, &until) != 0)
+		return 0;
+	if (s->epochs.mode == STORE_THROUGH)
+		backing_renew_landmarks(s->disks.backing, read);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	return landmarks_exist(read) ? backing_store_progress(s->disks.backing) : 0;
+}
+
+int store_renew_landmarks(struct store *s)
+{
+	struct landmarks l = {};
+	bool writes_through;
+	int rc = 0;
+
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	pthread_mutex_lock(&s->marks.lock);
+	writes_through = s->epochs.mode == STORE_THROUGH;
+	if (writes_through)
+		l = backing_quiet_landmarks(s->disks.backing);
+	pthread_mutex_unlock(&s->marks.lock);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	if (landmarks_exist(&l))
+		rc = backing_flush(s->disks.backing);
+	if (rc != 0 || !writes_through)
+		return rc;
+	backing_read_landmarks(s->disks.backing, &l);
+	pthread_mutex_lock(&s->disks.lock);
+	rc = renew_landmarks(s, &l);
+	pthread_mutex_unlock(&s->disks.lock);
+	return rc;
 }
 
 int store_check_progress(struct store *s)
@@ -161,6 +208,8 @@ static int accept_disks(struct store *s, bool claim, uint64_t named_ms)
 	store_end_link(s);
 	if (store_is_tainted(s))
 		rc = store_forget_pairs(s);
+	if (rc == 0)
+		rc = store_sizes_keep(s);
 	if (rc == 0)
 		rc = s->accepting.foreign ? recover_known(s, claim, named_ms) :
 					    guard_accept(s->guard, claim, named_ms);
@@ -261,8 +310,9 @@ int store_name_source(struct store *s, uint64_t peer_changed_ms)
 		rc = -EUCLEAN;
 	if (rc >= 0) /* the order holds, whatever they say */
 		rc = hashes_void(store_hashes(s));
-	if (rc == 0)
-		s->has_damage = false;
+	for (unsigned int i = 0; rc == 0 && came_back && i < s->config.disks; i++)
+		if (s->disk[i].bytes < s->sizes.capacity[i])
+			rc = store_resize_take(s, i, s->sizes.capacity[i], s->sizes.capacity[i]);
 	if (rc == 0)
 		rc = accept_disks(s, true, naming_time(s, peer_changed_ms));
 	if (rc == 0 && came_back)
@@ -277,6 +327,17 @@ static uint32_t torn_disks(const struct store *s)
 	if (s->epochs.whole)
 		return 0;
 	return pair_is_restoring(&s->disks.pair) ? (uint32_t)s->disks.pair.offered : UINT32_MAX;
+}
+
+int store_restore_make_room(struct store *s, unsigned int disk, uint64_t bytes)
+{
+	const uint64_t capacity = s->sizes.capacity[disk];
+
+	if (bytes <= store_sizes_served(s, disk, capacity))
+		return 0;
+	return store_sizes_note(s, disk, capacity,
+				min_u64(capacity,
+					(bytes + DISK_SECTOR - 1) / DISK_SECTOR * DISK_SECTOR));
 }
 
 int store_restore_begin(struct store *s, uint32_t disks)

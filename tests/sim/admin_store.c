@@ -4,6 +4,7 @@
 
 #include "admin_world.h"
 #include "pairing.h"
+#include "store_resize.h"
 #include "store_undo.h"
 #include "util.h"
 
@@ -241,7 +242,7 @@ bool node_start(struct node *n)
 	s->region_bytes = REGION;
 	FOR_DISKS(d) {
 		n->open[d] = n->path[d];
-		s->disk[d].bytes = DISK_BYTES;
+		s->disk[d].bytes = s->sizes.capacity[d] = DISK_BYTES;
 		s->disk[d].device = true; /* without holes */
 	}
 	s->undo_file = (struct disk_file){ .fd = -1, .bytes = n->file[UNDO].bytes };
@@ -291,6 +292,38 @@ void node_close(struct node *n)
 	}
 }
 
+/* ---- store_sizes.c and store_resize.c: all disks have one size ---- */
+
+uint64_t store_sizes_served(struct store *, unsigned int, uint64_t capacity)
+{
+	return capacity;
+}
+
+int store_sizes_note(struct store *, unsigned int, uint64_t, uint64_t)
+{
+	return 0;
+}
+
+int store_sizes_keep(struct store *)
+{
+	return 0;
+}
+
+int store_sizes_follow(struct store *, unsigned int, uint64_t, bool)
+{
+	return 0;
+}
+
+bool store_sizes_changed(struct store *)
+{
+	return false;
+}
+
+int store_resize_take(struct store *, unsigned int, uint64_t, uint64_t)
+{
+	return -EINVAL;
+}
+
 /* ---- store_guard.c ---- */
 
 void node_watch(struct node *n)
@@ -319,7 +352,8 @@ void node_watch(struct node *n)
 		return;
 	n->poke = poke;
 	n->refreshed_ns = world.now_ns;
-	worked(n, guard_refresh(s->guard, false), "refresh");
+	rc = guard_refresh(s->guard, false);
+	worked(n, rc == 0 ? store_renew_landmarks(s) : rc, "refresh");
 }
 
 bool node_settle(struct node *n)

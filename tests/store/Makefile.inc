@@ -13,6 +13,9 @@ STORE_SH = \
 	tests/store/test_disk_source.sh \
 	tests/store/test_disk_volumes.sh \
 	tests/store/test_disks_differ.sh \
+	tests/store/test_larger_volume.sh \
+	tests/store/test_rollback_alone.sh \
+	tests/store/test_rot_read.sh \
 	tests/store/test_barrier_error.sh \
 	tests/store/test_idle_disk.sh \
 	tests/store/test_blocks.sh \

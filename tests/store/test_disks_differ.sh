@@ -32,6 +32,8 @@ eventually "the dirty bitmaps are empty" is_clean
 rots b
 refuses "nothing was overwritten" a verify
 await differ a b
+refuses "may be the wrong ones.*--stale" b snapshot "$dir/saved"
+run a snapshot "$dir/saved" --stale
 
 begin "the link fails: the primary keeps the guest, and the resync goes around the place"
 ip link set va down
@@ -84,21 +86,14 @@ blkdiscard -z "$dir/b/disk"
 find "$dir/b/state" -mindepth 1 -delete
 up b
 protects a
-eventually "the log tells" grep -q "remusd.*no node has them intact" "$dir/a.log"
+eventually "the log tells" grep -q "remusd.*no connected node had them intact" "$dir/a.log"
 ctl a status vm1 | grep -q '^  risk .*damaged data' || fail "$step: the status is silent"
 refuses "" a verify
+run a demote --end
+down a
+idle a
+ctl a status vm1 | grep -q '^  risk .*damaged data' || fail "$step: a restart ends the warning"
+boots a
+protects a
 run a source
 eventually "the order ends the warning" ctl a verify vm1 --config-dir "$dir/a"
-
-begin "the rest of a larger volume keeps no data of its former user"
-fresh
-image "$dir/a.drive" 7
-image "$dir/b.drive" 9 40M
-qemu-io -f raw -c "write -q -P 9 36M 1M" "$dir/b.drive"
-volume a "$dir/a.drive"
-volume b "$dir/b.drive"
-idle a b
-boots a
-run a source
-protects a
-has b 0 36M || fail "$step: it does"

@@ -73,12 +73,11 @@ int own_store_close(struct own_store *o, int rc, char *err, size_t err_bytes)
 	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s: %s", o->state, strerror(-rc));
 }
 
-int ctl_disks_summary(const struct vm_config *cfg, bool for_use, struct disk_summary *out,
-		      char *err, size_t err_bytes)
+int own_store_open_here(struct own_store *o, const struct vm_config *cfg, bool for_use,
+			struct disk_summary *out, char *err, size_t err_bytes)
 {
 	const int self = node_self(cfg);
 	struct vm_config here = *cfg;
-	struct own_store o;
 	int rc, lock = self < 0 ? set_err(err, err_bytes, -ENOENT, "%s has no line for this node",
 					  cfg->path) :
 				  own_store_lock(cfg, err, err_bytes);
@@ -88,15 +87,30 @@ int ctl_disks_summary(const struct vm_config *cfg, bool for_use, struct disk_sum
 	here.self = 0; /* this node need not be of the pair */
 	for (struct vm_disk *d = here.disk; d < here.disk + here.disks; d++)
 		d->path[0] = vm_disk_path(d, (unsigned int)self);
-	rc = own_store_open(&o, &here, err, err_bytes);
+	rc = own_store_open(o, &here, err, err_bytes);
 	if (rc == 0) {
-		rc = for_use ? store_bring_back(o.s) : 0;
+		rc = for_use ? store_bring_back(o->s) : 0;
 		if (rc == 0)
-			rc = store_rest(o.s);
-		if (rc == 0 && !store_summary(o.s, out))
+			rc = store_rest(o->s);
+		if (rc == 0 && !store_summary(o->s, out))
 			rc = -EINVAL;
-		rc = own_store_close(&o, rc, err, err_bytes);
+		if (rc == 0)
+			return lock;
+		rc = own_store_close(o, rc, err, err_bytes);
 	}
 	close(lock);
 	return rc;
+}
+
+int ctl_disks_summary(const struct vm_config *cfg, bool for_use, struct disk_summary *out,
+		      char *err, size_t err_bytes)
+{
+	struct own_store o;
+	const int lock = own_store_open_here(&o, cfg, for_use, out, err, err_bytes);
+
+	if (lock < 0)
+		return lock;
+	store_close(o.s);
+	close(lock);
+	return 0;
 }

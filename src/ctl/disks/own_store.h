@@ -22,6 +22,10 @@ struct own_store {
 /* A descriptor.  While it is open, remusd starts no store. */
 int own_store_lock(const struct vm_config *cfg, char *err, size_t err_bytes);
 int own_store_open(struct own_store *o, const struct vm_config *cfg, char *err, size_t err_bytes);
+/* Both of these on any node, with what ctl_disks_summary() does.  Returns the lock. */
+[[nodiscard]] int own_store_open_here(struct own_store *o, const struct vm_config *cfg,
+				      bool for_use, struct disk_summary *out, char *err,
+				      size_t err_bytes);
 /* Returns `rc`, the result of what was done with the store, and explains it. */
 int own_store_close(struct own_store *o, int rc, char *err, size_t err_bytes);
 

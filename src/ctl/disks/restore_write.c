@@ -218,6 +218,21 @@ static struct discard_permit decide_restore(const struct vm_config *cfg)
 	return discard_decide(COPY_DISK, &facts);
 }
 
+static int begin_restore(struct store *s, const struct images *v, uint32_t disks)
+{
+	int rc = store_restore_begin(s, disks);
+
+	for (unsigned int i = 0; rc == 0 && i < v->n; i++) {
+		struct disk_file image = { .fd = v->of[i].fd };
+
+		rc = disk_file_measure(&image);
+		if (rc == 0)
+			rc = store_restore_make_room(s, (unsigned int)v->of[i].disk->number,
+						     image.bytes);
+	}
+	return rc;
+}
+
 static int restore(const struct vm_config *cfg, const struct images *v, bool is_tight,
 		   const struct discard_permit *permit, char *err, size_t err_bytes)
 {
@@ -234,7 +249,7 @@ static int restore(const struct vm_config *cfg, const struct images *v, bool is_
 	if (rc == 0)
 		rc = own_store_open(&o, cfg, err, err_bytes);
 	if (rc == 0)
-		rc = own_store_close(&o, store_restore_begin(o.s, disks), err, err_bytes);
+		rc = own_store_close(&o, begin_restore(o.s, v, disks), err, err_bytes);
 	for (unsigned int i = 0; rc == 0 && is_tight && i < v->n; i++)
 		rc = empty_disk(v->of[i].disk->path[cfg->self], err, err_bytes);
 	for (unsigned int i = 0; rc == 0 && i < v->n; i++)

@@ -2,6 +2,7 @@
 /* snapshot_rest.c - the disks of a VM that is off, as a source; see snapshot_source.h. */
 #include <dirent.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -9,9 +10,12 @@
 #include "lineage.h"
 #include "node_files.h"
 #include "node_remove.h"
+#include "own_store.h"
 #include "restore.h"
 #include "snapshot_source.h"
 #include "util.h"
+
+#define STARTED_MEANWHILE "the VM was started, or a disk was changed, during the copy: try again"
 
 static void stamp_with(uint64_t *stamp, const struct stat *st)
 {
@@ -47,26 +51,46 @@ static const char *state_path(const struct source *s, char path[PATH_MAX])
 	return path;
 }
 
-/* The journal may have acknowledged writes that are not on the disks yet. */
-static int settle_disks(struct source *s, char *err, size_t err_bytes)
+/* A remusd that starts meanwhile waits for the store, so it is looked for between the steps. */
+static int check_hashes(const struct source *s, struct store *store, const struct image *i,
+			char *err, size_t err_bytes)
 {
-	struct disk_summary found;
-	char state[PATH_MAX];
-	int rc;
+	constexpr uint64_t STEP_BYTES = UINT64_C(16) << 20;
+	const unsigned int disk = (unsigned int)i->disk->number;
+	const uint64_t bytes = store_disk_bytes(store, disk);
+	const char *path = source_path(s, i);
+	uint64_t at = 0;
+	int rc = 0;
 
-	if (s->cfg->shared || (access(state_path(s, state), F_OK) < 0 && errno == ENOENT))
-		return 0;
-	rc = ctl_disks_summary(s->cfg, true, &found, err, err_bytes);
+	job_step("checking", path, bytes);
+	while (rc == 0 && at < bytes && !node_has_remusd(s->cfg->name)) {
+		job_waits_for(JOB_DISKS);
+		job_step_at(at);
+		rc = store_check_hashes(store, disk, &at, min_u64(bytes, at + STEP_BYTES));
+	}
+	job_step_end();
+	if (rc == -EBADMSG)
+		return set_err(err, err_bytes, rc,
+			       "this node's drive has damaged %s at byte %" PRIu64
+			       ": take the snapshot on the "
+			       "other node, or add --stale to take it as it is",
+			       path, at);
 	if (rc < 0)
-		return rc;
-	if (found.torn || found.unrecovered)
+		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
+	return at < bytes ? set_err(err, err_bytes, -EBUSY, STARTED_MEANWHILE) : 0;
+}
+
+static int check_found(struct source *s, const struct disk_summary *found, char *err,
+		       size_t err_bytes)
+{
+	if (found->torn || found->unrecovered)
 		return set_err(
 			err, err_bytes, -EUCLEAN,
 			"the disks here are inconsistent after an unfinished sync, restore or "
 			"write: take the snapshot on another node");
 	if (!s->current)
-		s->time = (time_t)(found.written_ms / 1000);
-	if (s->current && (found.condition >= DISKS_LOST || disks_lost_writes(&found))) {
+		s->time = (time_t)(found->written_ms / 1000);
+	if (s->current && (found->condition >= DISKS_LOST || disks_lost_writes(found))) {
 		s->current = false;
 		if (!s->ctl->stale)
 			return set_err(
@@ -75,6 +99,31 @@ static int settle_disks(struct source *s, char *err, size_t err_bytes)
 				"take the snapshot on another node, or add --stale");
 	}
 	return 0;
+}
+
+/* The journal may have acknowledged writes that are not on the disks yet. */
+static int settle_disks(struct source *s, char *err, size_t err_bytes)
+{
+	struct disk_summary found;
+	struct own_store o;
+	int rc, lock;
+
+	if (s->cfg->shared || (access(state_path(s, o.state), F_OK) < 0 && errno == ENOENT))
+		return 0;
+	lock = own_store_open_here(&o, s->cfg, true, &found, err, err_bytes);
+	if (lock < 0)
+		return lock;
+	rc = check_found(s, &found, err, err_bytes);
+	if (rc == 0 && !s->ctl->stale && store_is_disputed(o.s))
+		rc = set_err(err, err_bytes, -ESTALE, DISKS_DISPUTED);
+	for (unsigned int i = 0; rc == 0 && i < s->v->n; i++) {
+		s->bytes[i] = store_disk_bytes(o.s, (unsigned int)s->v->of[i].disk->number);
+		if (!s->ctl->stale)
+			rc = check_hashes(s, o.s, &s->v->of[i], err, err_bytes);
+	}
+	store_close(o.s);
+	close(lock);
+	return rc;
 }
 
 int source_take_at_rest(struct source *s, struct node_look *look, char *err, size_t err_bytes)
@@ -120,8 +169,6 @@ int source_check_still_at_rest(struct source *s, char *err, size_t err_bytes)
 	    (s->cfg->shared &&
 	     disks_rest_here(s->ctl, s->cfg, NULL, &found, ignored, sizeof(ignored)) < 0) ||
 	    stamp_of(s, state_path(s, state), found.generation) != s->stamp)
-		return set_err(
-			err, err_bytes, -EBUSY,
-			"the VM was started, or a disk was changed, during the copy: try again");
+		return set_err(err, err_bytes, -EBUSY, STARTED_MEANWHILE);
 	return 0;
 }

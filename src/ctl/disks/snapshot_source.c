@@ -141,10 +141,9 @@ static enum ctl_exit find_moment(struct source *s, char *err, size_t err_bytes)
 			"is not a connected backup of the guest: take the snapshot on %s, or add "
 			"--stale",
 			time_text(s->time, text), show_str(status, "peer"));
-	if (json_array_size(json_object_get(json_object_get(status, "verify"), "disputed")) > 0)
-		ctl_warn(
-			"%s: the nodes' disks differ, and the snapshot may get the wrong data: see 'remusctl status %s'",
-			s->ctl->vm, s->ctl->vm);
+	if (x == CTL_DONE && !s->ctl->stale &&
+	    json_array_size(json_object_get(json_object_get(status, "verify"), "disputed")) > 0)
+		x = set_err(err, err_bytes, CTL_REFUSED, DISKS_DISPUTED);
 	if (x == CTL_DONE && !s->ctl->quiesce)
 		x = await_commit(s, ask_for_checkpoint(s, status), err, err_bytes);
 	json_decref(status);
@@ -463,8 +462,13 @@ int source_open(struct source *s, const struct image *i, bool last, struct image
 	aim(s, i, last, r);
 	if (s->kind == SOURCE_REMOTE)
 		return remote_source_open(s, false, r, err, err_bytes);
-	if (s->kind != SOURCE_LENT)
-		return image_open_file(r, file_of(s, i), err, err_bytes);
+	if (s->kind != SOURCE_LENT) {
+		const int rc = image_open_file(r, file_of(s, i), err, err_bytes);
+
+		if (s->bytes[i - s->v->of] != 0)
+			r->bytes = s->bytes[i - s->v->of];
+		return rc;
+	}
 	snprintf(name, sizeof(name), STORE_LENT_EXPORT "disk%d", i->disk->number);
 	fd = connect_held(s, err, err_bytes);
 	return fd < 0 ? fd : image_open_export(r, fd, name, err, err_bytes);

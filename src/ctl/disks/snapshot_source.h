@@ -12,6 +12,10 @@
 #include "image_reader.h"
 #include "remusctl_images.h"
 
+#define DISKS_DISPUTED                                                                              \
+	"the nodes' disks differ, and this node's may be the wrong ones: settle that as 'remusctl " \
+	"status' says, or add --stale"
+
 enum source_kind {
 	SOURCE_LENT,	/* by the store here: store_lend.h */
 	SOURCE_COPIED,	/* into the images' files, by a store of version 0.4.0 */
@@ -31,8 +35,9 @@ struct source {
 	uint64_t id[VM_DISKS_MAX];  /* disk_id() there, as in `v`; 0: not known */
 	struct remote *remote;
 	int store, hold;
-	int fd[VM_DISKS_MAX]; /* at rest; as in `v` */
-	uint64_t stamp;	      /* at rest: changes with any write */
+	int fd[VM_DISKS_MAX];	      /* at rest; as in `v` */
+	uint64_t bytes[VM_DISKS_MAX]; /* at rest: the guest's part of each; 0: all */
+	uint64_t stamp;		      /* at rest: changes with any write */
 	const struct image *reading;
 	bool in_order;
 	uint64_t worked_ns, busy_until_ns;

@@ -115,6 +115,8 @@ static int join(struct store *s, const struct new_disk *d, char *err, size_t err
 	if (rc != 0)
 		return rc;
 	rc = disk_file_measure(&found);
+	s->sizes.capacity[d->number] = found.bytes;
+	found.bytes = store_sizes_served(s, d->number, found.bytes);
 	if (rc == 0 && found.bytes / s->region_bytes > STORE_REGIONS_MAX)
 		rc = -EFBIG;
 	if (rc == 0)
@@ -179,6 +181,8 @@ static void release_disk(struct store *s, unsigned int i, int nothing)
 	unsigned int count = count_with(s, i, 0);
 
 	report(s, store_guard_drop(s, i, count), "record that a disk was dropped");
+	report(s, store_sizes_note(s, i, 0, 0), "record that a disk was dropped");
+	s->sizes.capacity[i] = 0;
 	store_blocks_forget(s);
 	verify_resize(s, i, 0);
 	verify_reopen(s, i, nothing);

@@ -268,6 +268,10 @@ static int serve_end(const struct job *j, uint64_t bytes, uint64_t theirs)
 			       j->new->disk.path);
 	if (rc == 0)
 		rc = extend(j, bytes);
+	if (rc == 0)
+		rc = did(j,
+			 store_sizes_note(j->store, j->new->disk.number, j->new->file.bytes, bytes),
+			 "record the size of");
 	return rc == 0 ? note_equal(j) : rc;
 }
 
@@ -366,6 +370,9 @@ static int compare(const struct job *j)
 	     memcmp(&before.st_mtim, &after.st_mtim, sizeof(after.st_mtim)) != 0))
 		rc = set_err(j->err, j->err_bytes, -ESTALE, "another program writes to %s",
 			     n->disk.path);
+	if (rc == 0)
+		rc = did(j, store_sizes_note(j->store, n->disk.number, m.number, m.number),
+			 "record the size of");
 	return rc == 0 ? note_equal(j) : rc;
 }
 

@@ -128,7 +128,7 @@ static int zero_served(const struct growth *g, uint64_t end)
 }
 
 /* Each step may be repeated after an error; the guest can reach no more before the last. */
-static int take_size(struct store *s, unsigned int disk, uint64_t bytes)
+int store_resize_take(struct store *s, unsigned int disk, uint64_t capacity, uint64_t bytes)
 {
 	struct formers_config formers = store_formers_config(s);
 	int rc = 0;
@@ -141,16 +141,19 @@ static int take_size(struct store *s, unsigned int disk, uint64_t bytes)
 	if (rc == 0)
 		rc = backing_grow(s->disks.backing, disk, bytes);
 	if (rc == 0 && s->guard != NULL)
-		rc = guard_resize(s->guard, disk, bytes);
+		rc = guard_resize(s->guard, disk, capacity);
+	if (rc == 0)
+		rc = store_sizes_note(s, disk, capacity, bytes);
 	if (rc != 0)
 		return rc;
+	s->sizes.capacity[disk] = capacity;
 	s->snapshot[disk].bytes = bytes;
 	verify_resize(s, disk, bytes);
 	return 0;
 }
 
 /* A backup that has not taken part may have an epoch, and could not take the next ones. */
-static int serve_size(const struct growth *g, uint64_t bytes)
+static int serve_size(const struct growth *g, uint64_t capacity, uint64_t bytes)
 {
 	struct store *s = g->store;
 	int rc = store_still_begin(s, g->err, g->err_bytes);
@@ -161,18 +164,18 @@ static int serve_size(const struct growth *g, uint64_t bytes)
 			   s->epochs.link != NULL || s->epochs.mode != STORE_THROUGH)
 		rc = set_err(g->err, g->err_bytes, -EAGAIN,
 			     "a backup connected or disconnected meanwhile: try again");
-	else if ((rc = take_size(s, g->disk, bytes)) != 0)
+	else if ((rc = store_resize_take(s, g->disk, capacity, bytes)) != 0)
 		rc = fail(g, rc, "record the size of");
 	store_still_end(s);
 	return rc;
 }
 
-/* `bytes`: as measure() found it.  The store serves all of that, as the next one would. */
+/* `bytes`: as measure() found it.  A backup that serves too much already gets the size at its next start. */
 static int grow(struct growth *g, uint64_t bytes)
 {
 	struct store *s = g->store;
 	struct disk_file *f = &s->disk[g->disk];
-	uint64_t served = f->bytes;
+	const uint64_t served = f->bytes, wanted = s->config.shared ? max_u64(bytes, g->to) : g->to;
 	int rc = bytes < g->to ? extend_file(g) : 0;
 
 	bytes = max_u64(bytes, g->to);
@@ -181,8 +184,10 @@ static int grow(struct growth *g, uint64_t bytes)
 	/* A disk that is smaller than its record says counts as changed by another program. */
 	if (rc == 0 && (rc = writeback_sync_times(&f->writeback, f->fd)) != 0)
 		rc = fail(g, rc, "sync");
-	if (rc == 0 && bytes > served)
-		rc = serve_size(g, bytes);
+	if (rc == 0 && wanted > served)
+		rc = serve_size(g, bytes, wanted);
+	else if (rc == 0 && (rc = store_sizes_note(s, g->disk, bytes, wanted)) != 0)
+		rc = fail(g, rc, "record the size of");
 	if (rc == 0 && s->guard != NULL)
 		rc = zero_served(g, f->device ? min_u64(served, g->to) : g->to);
 	return rc;
@@ -215,16 +220,18 @@ int store_resize(struct store *s, unsigned int disk, uint64_t bytes, char *err, 
 	struct growth g = {
 		.store = s, .disk = disk, .to = bytes, .err = err, .err_bytes = err_bytes
 	};
-	uint64_t found = 0;
+	uint64_t found = 0, least = 0;
 	int rc;
 
 	pthread_mutex_lock(&s->changing.lock);
 	rc = check(&g, &found);
-	if (rc == 0 && found > bytes)
+	if (rc == 0)
+		least = s->config.shared ? found : s->disk[disk].bytes;
+	if (rc == 0 && least > bytes)
 		rc = set_err(err, err_bytes, -EINVAL,
 			     "%s has %" PRIu64 " bytes already, and cannot shrink: name at least "
 			     "that size",
-			     s->config.disk[disk].path, found);
+			     s->config.disk[disk].path, least);
 	if (rc == 0)
 		g.from = s->disk[disk].bytes;
 	if (rc == 0 && g.from < g.to)

@@ -20,6 +20,11 @@
  * NBD connection that is opened afterwards sees it.  It may be repeated.  0, or -errno with a line. */
 int store_resize(struct store *s, unsigned int disk, uint64_t bytes, char *err, size_t err_bytes);
 
+/* The store serves so many bytes from now on, of a volume with this capacity.  store_lock_all() is
+ * held, and neither a snapshot nor a copy is under way.  0 or -errno. */
+[[nodiscard]] int store_resize_take(struct store *s, unsigned int disk, uint64_t capacity,
+				    uint64_t bytes);
+
 /* PEER_GROW, which came on this link.  `changing` is held. */
 int store_resize_serve(struct store *s, uint64_t link, const struct peer_msg *m, char *err,
 		       size_t err_bytes);

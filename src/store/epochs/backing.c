@@ -7,7 +7,7 @@
 
 #include "util.h"
 
-/* Each epoch has landmarks read back; what goes through has them once, for a copy's first epoch. */
+/* Each epoch has landmarks read back; what goes through has them seldom, and larger ones. */
 #define EPOCH_LANDMARK_BYTES UINT64_C(4096)
 
 struct backing {
@@ -22,6 +22,9 @@ struct backing {
 	bool follows; /* backing_follow() */
 	uint64_t followed_since;
 	struct journal_label label;
+	/* Of writes that went through: since the last backing_renew_landmarks(), and before it. */
+	struct landmarks recent, quiet;
+	bool has_stored_landmarks; /* the file has just those of `label` */
 	pthread_mutex_t view; /* for changes of label.progress; nothing blocks under it */
 };
 
@@ -133,23 +136,59 @@ uint64_t backing_released(const struct backing *b)
 }
 
 /* ---- landmarks ---- */
-/* After a sync.  A place that cannot be read is no landmark; the guest's reads and verification
- * report such a disk. */
-static void take_landmarks(struct backing *b)
+/* A place that cannot be read is no landmark; the guest's reads and verification report such a disk. */
+void backing_read_landmarks(const struct backing *b, struct landmarks *l)
 {
-	struct landmarks *l = &b->label.landmarks;
-
 	for (struct landmark *m = l->at; m < l->at + LANDMARKS; m++)
 		if (m->bytes != 0 && m->digest == 0 &&
 		    landmark_read(m, &b->config.disk[m->disk].file, &m->digest) != 0)
 			*m = (struct landmark){ 0 };
+}
+
+static void label_landmarks(struct backing *b)
+{
+	b->label.landmarks.next |= LANDMARKS_KEPT;
 	journal_set_label(b->journal, &b->label);
+	b->has_stored_landmarks = journal_label_is_stored(b->journal);
+}
+
+/* After a sync. */
+static void take_landmarks(struct backing *b)
+{
+	landmarks_add(&b->label.landmarks, &b->quiet);
+	landmarks_add(&b->label.landmarks, &b->recent);
+	b->quiet = b->recent = (struct landmarks){ 0 };
+	backing_read_landmarks(b, &b->label.landmarks);
+	label_landmarks(b);
 }
 
 void backing_drop_landmarks(struct backing *b)
 {
-	b->label.landmarks = (struct landmarks){ 0 };
-	journal_set_label(b->journal, &b->label);
+	b->label.landmarks = b->quiet = b->recent = (struct landmarks){ 0 };
+	label_landmarks(b);
+}
+
+bool backing_has_kept_landmarks(const struct backing *b)
+{
+	return (b->label.landmarks.next & LANDMARKS_KEPT) != 0;
+}
+
+struct landmarks backing_quiet_landmarks(const struct backing *b)
+{
+	return b->quiet;
+}
+
+void backing_renew_landmarks(struct backing *b, struct landmarks *read)
+{
+	for (unsigned int i = 0; i < LANDMARKS; i++)
+		if (b->quiet.at[i].bytes == 0)
+			read->at[i] = (struct landmark){ 0 };
+	b->quiet = b->recent;
+	b->recent = (struct landmarks){ 0 };
+	if (!landmarks_exist(read))
+		return;
+	landmarks_add(&b->label.landmarks, read);
+	label_landmarks(b);
 }
 
 static bool is_on_disks(const struct backing *b, const struct landmark *m)
@@ -163,14 +202,6 @@ static int drop_overwritten(void *ctx, const struct run *r)
 {
 	landmarks_drop(ctx, r);
 	return 0;
-}
-
-static bool any_landmark(const struct landmarks *l)
-{
-	for (unsigned int i = 0; i < LANDMARKS; i++)
-		if (l->at[i].bytes != 0)
-			return true;
-	return false;
 }
 
 int backing_check_landmarks(struct backing *b)
@@ -189,9 +220,9 @@ int backing_check_landmarks(struct backing *b)
 			missing.at[i] = *m;
 	}
 	/* The disks may have a part of the epochs that were not released. */
-	if (any_landmark(&missing))
+	if (landmarks_exist(&missing))
 		rc = journal_walk(b->journal, BACKING_ALL, drop_overwritten, &missing);
-	return rc != 0 ? rc : any_landmark(&missing);
+	return rc != 0 ? rc : landmarks_exist(&missing);
 }
 
 /* ---- the disks ---- */
@@ -284,9 +315,10 @@ int backing_end(struct backing *b)
 }
 
 /* As changes_mark(). */
-static bool mark_run(struct backing *b, const struct run *r, uint64_t landmark_bytes)
+static bool mark_run(struct backing *b, const struct run *r)
 {
-	landmarks_touch(&b->label.landmarks, r, landmark_bytes);
+	landmarks_drop(&b->quiet, r);
+	landmarks_drop(&b->recent, r);
 	formers_mark(b->formers, r->disk, r->offset, r->bytes);
 	hashes_mark(b->hashes, r->disk, r->offset, r->bytes);
 	return changes_mark(b->changes[r->disk], r->offset, r->bytes);
@@ -297,8 +329,11 @@ static int mark(void *ctx, const struct run *r)
 	struct backing *b = ctx;
 	int rc = check_range(b, r);
 
-	if (rc == 0)
-		mark_run(b, r, EPOCH_LANDMARK_BYTES);
+	if (rc == 0) {
+		mark_run(b, r);
+		landmarks_touch(&b->label.landmarks, r, EPOCH_LANDMARK_BYTES);
+		b->has_stored_landmarks = false;
+	}
 	b->skipped |= is_gone(b, r);
 	return is_gone(b, r) ? 0 : rc;
 }
@@ -434,6 +469,25 @@ int backing_forget(struct backing *b, uint64_t epoch)
 						    journal_forget(b->journal, epoch);
 }
 
+bool backing_through_is_cleared(const struct backing *b, const struct run *r)
+{
+	return b->config.shared ||
+	       (b->has_stored_landmarks && !landmarks_overlap(&b->label.landmarks, r));
+}
+
+int backing_through_clear(struct backing *b, const struct run *r)
+{
+	int rc;
+
+	if (backing_through_is_cleared(b, r))
+		return 0;
+	landmarks_drop(&b->label.landmarks, r);
+	label_landmarks(b);
+	rc = journal_store_label(b->journal);
+	b->has_stored_landmarks = rc == 0;
+	return rc;
+}
+
 int backing_through_mark(struct backing *b, const struct run *r)
 {
 	int rc = check_range(b, r);
@@ -441,8 +495,11 @@ int backing_through_mark(struct backing *b, const struct run *r)
 	if (rc == 0 && !journal_empty(b->journal))
 		rc = -EBUSY;
 	backing_apart(b);
-	if (rc == 0 && !b->config.shared && mark_run(b, r, LANDMARK_BYTES_MAX))
+	if (rc != 0 || b->config.shared)
+		return rc;
+	if (mark_run(b, r))
 		rc = changes_store(b->changes[r->disk]);
+	landmarks_touch(&b->recent, r, LANDMARK_BYTES_MAX);
 	return rc;
 }
 
@@ -454,8 +511,10 @@ int backing_through_write(const struct backing *b, const struct run *r)
 
 int backing_through(struct backing *b, const struct run *r)
 {
-	int rc = backing_through_mark(b, r);
+	int rc = backing_through_clear(b, r);
 
+	if (rc == 0)
+		rc = backing_through_mark(b, r);
 	return rc == 0 ? backing_through_write(b, r) : rc;
 }
 

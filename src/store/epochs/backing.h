@@ -100,8 +100,11 @@ int backing_forget(struct backing *b, uint64_t epoch);
 /* Alone, or in a resync: past the journal, which has to be empty (else -EBUSY: it would
  * be written over newer bytes at the next start). */
 int backing_through(struct backing *b, const struct run *r);
-/* Its two halves, for many writers: the first lets nobody else in, the second may go on
- * beside anything but calls that use the journal, and so may backing_flush(). */
+/* Its three steps, for many writers.  The first uses the journal, and is seldom needed.  The second
+ * lets nobody else in.  The third may go on beside anything but the writing of epochs, and so may
+ * backing_flush(). */
+[[nodiscard]] bool backing_through_is_cleared(const struct backing *b, const struct run *r);
+[[nodiscard]] int backing_through_clear(struct backing *b, const struct run *r);
 int backing_through_mark(struct backing *b, const struct run *r);
 int backing_through_write(const struct backing *b, const struct run *r);
 int backing_flush(const struct backing *b);
@@ -144,6 +147,14 @@ uint64_t backing_released(const struct backing *b); /* the epoch that the disks 
 int backing_check_landmarks(struct backing *b);
 /* The disks have been written to past this backing. */
 void backing_drop_landmarks(struct backing *b);
+/* False: as version 0.5.0 has left them, which writes through without a look at them. */
+[[nodiscard]] bool backing_has_kept_landmarks(const struct backing *b);
+/* While writes go through: the places that were written before the last renewal, and not since.
+ * After backing_flush() they are read, beside the guest's writes.  The renewal takes those that are
+ * still unwritten; no write is under way then, and backing_store_progress() follows. */
+[[nodiscard]] struct landmarks backing_quiet_landmarks(const struct backing *b);
+void backing_read_landmarks(const struct backing *b, struct landmarks *l);
+void backing_renew_landmarks(struct backing *b, struct landmarks *read);
 
 bool backing_settled(const struct backing *b); /* the journal is empty */
 uint64_t backing_epoch(const struct backing *b);   /* the newest whole one */

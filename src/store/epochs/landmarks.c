@@ -5,11 +5,39 @@
 
 #include "util.h"
 
+static bool overlaps(const struct landmark *m, const struct run *r)
+{
+	return m->disk == r->disk && m->offset < r->offset + r->bytes &&
+	       r->offset < m->offset + m->bytes;
+}
+
+bool landmarks_exist(const struct landmarks *l)
+{
+	for (const struct landmark *m = l->at; m < l->at + LANDMARKS; m++)
+		if (m->bytes != 0)
+			return true;
+	return false;
+}
+
+bool landmarks_overlap(const struct landmarks *l, const struct run *r)
+{
+	for (const struct landmark *m = l->at; m < l->at + LANDMARKS; m++)
+		if (overlaps(m, r))
+			return true;
+	return false;
+}
+
+void landmarks_add(struct landmarks *l, const struct landmarks *from)
+{
+	for (const struct landmark *m = from->at; m < from->at + LANDMARKS; m++)
+		if (m->bytes != 0)
+			l->at[l->next++ % LANDMARKS] = *m;
+}
+
 void landmarks_drop(struct landmarks *l, const struct run *r)
 {
 	for (struct landmark *m = l->at; m < l->at + LANDMARKS; m++)
-		if (m->disk == r->disk && m->offset < r->offset + r->bytes &&
-		    r->offset < m->offset + m->bytes)
+		if (overlaps(m, r))
 			*m = (struct landmark){ 0 };
 }
 

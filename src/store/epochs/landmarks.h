@@ -8,6 +8,8 @@
  *
  *	landmarks_touch() ─▶ write ─▶ sync ─▶ landmark_read() ─▶ the journal's label
  *
+ * A write that goes past the journal first takes the landmarks that it overwrites out of the label.
+ *
  * No locks.
  */
 #ifndef REMUS_LANDMARKS_H
@@ -31,6 +33,13 @@ struct landmarks {
 	uint64_t next;
 };
 
+/* In `next`: they hold whatever has gone past the journal since. */
+constexpr uint64_t LANDMARKS_KEPT = UINT64_C(1) << 63;
+
+[[nodiscard]] bool landmarks_exist(const struct landmarks *l);
+[[nodiscard]] bool landmarks_overlap(const struct landmarks *l, const struct run *r);
+/* Those of `from` replace the oldest. */
+void landmarks_add(struct landmarks *l, const struct landmarks *from);
 /* Drops those that this run overwrites. */
 void landmarks_drop(struct landmarks *l, const struct run *r);
 /* The same before a write, whose first `most` bytes then replace the oldest. */

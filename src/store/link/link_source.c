@@ -243,6 +243,8 @@ void source_compare(struct store *s, const struct link_source *x, struct todo *c
 		char text[200];
 
 		guard_samples(s->guard, d, &places, ours);
+		if (places.disk_bytes != s->disk[d].bytes)
+			continue; /* the guard samples all of a larger volume */
 		for (unsigned int i = 0; i < places.n; i++) {
 			if (ours[i] == theirs[i] || ours[i] == SAMPLE_UNKNOWN ||
 			    theirs[i] == SAMPLE_UNKNOWN || todo_has(todo[d], places.at[i]))
@@ -355,6 +357,13 @@ static int judge_offer(struct link *l, const struct link_source *x, struct disk_
 			 objection(&source, ours));
 }
 
+[[noreturn]] static void restart(const struct store *s)
+{
+	s->config.say("the disks have the primary's size now: the store restarts");
+	_exit(EXIT_FAILURE); /* nbdkit would wait for the QEMU that is connected */
+}
+
+/* A smaller size takes effect only when the disks are adopted, so that it hides none of their data. */
 static int take_sizes(struct link *l, const struct link_source *x, const struct word *w)
 {
 	struct store *s = l->store;
@@ -362,25 +371,31 @@ static int take_sizes(struct link *l, const struct link_source *x, const struct 
 	struct discard_permit permit;
 	bool grown = false;
 	int rc = w->nrows == s->config.disks ? judge_offer(l, x, &ours, &permit) : -EBADMSG;
+	const uint32_t foreign = disks_unknown(&ours) | ~ours.content;
 
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++) {
-		if (row(w, i) <= s->disk[i].bytes)
+		if (row(w, i) % DISK_SECTOR != 0 || (row(w, i) != 0) != store_has_disk(s, i))
+			return -EBADMSG;
+		grown |= row(w, i) > s->disk[i].bytes;
+		if (row(w, i) <= s->sizes.capacity[i]) {
+			rc = store_sizes_follow(s, i, row(w, i), (foreign >> i & 1) != 0);
+			if (rc != 0)
+				return link_fail(l, rc, "%s/sizes: %s", s->config.state,
+						 strerror(-rc));
 			continue;
+		}
 		if (row(w, i) > INT64_MAX || !may_grow(l, &x->theirs, &ours, i))
 			return -EBADMSG;
 		if (ftruncate(s->disk[i].fd, (off_t)row(w, i)) != 0)
 			return link_fail(l, -errno, "cannot enlarge %s on the backup: %s",
 					 s->config.disk[i].path, strerror(errno));
-		grown = true;
 	}
-	if (grown) {
-		rc = guard_grown(s->guard);
-		if (rc != 0)
-			return link_fail(l, rc, "%s/guard: %s", s->config.state, strerror(-rc));
-		s->config.say("the disks have the primary's size now: the store restarts");
-		_exit(EXIT_FAILURE); /* nbdkit would wait for the QEMU that is connected */
-	}
-	return rc;
+	if (!grown)
+		return rc;
+	rc = guard_grown(s->guard);
+	if (rc != 0)
+		return link_fail(l, rc, "%s/guard: %s", s->config.state, strerror(-rc));
+	restart(s);
 }
 
 int source_offered(struct link *l, struct link_source *x, const struct word *w)
@@ -426,5 +441,9 @@ int source_adopt(struct link *l, const struct link_source *x, uint64_t id)
 	struct disk_summary ours = { 0 };
 	int rc = judge_offer(l, x, &ours, &permit);
 
-	return rc != 0 ? rc : adopt(l, x, id, &ours, &permit);
+	if (rc == 0)
+		rc = adopt(l, x, id, &ours, &permit);
+	if (rc == 0 && store_sizes_changed(l->store))
+		restart(l->store);
+	return rc;
 }

@@ -169,25 +169,6 @@ static int rehearse(struct sending *x)
 	return rc;
 }
 
-/* The rest of a larger volume becomes the guest's at a takeover, and must not have a former user's data. */
-static int clear_tails(struct sending *x)
-{
-	const struct disk_summary *theirs = &x->source.theirs;
-	const struct store *s = x->store;
-	int rc = 0;
-
-	if (!x->source.heard || !(x->plan.all || theirs->torn))
-		return 0;
-	for (unsigned int d = 0; rc == 0 && d < s->config.disks; d++)
-		if (x->have.disk_bytes[d] > s->disk[d].bytes && (theirs->content >> d & 1) != 0)
-			rc = records_put(&x->out,
-					 &(struct run){ .disk = d,
-							.kind = EXTENT_TRIM,
-							.offset = s->disk[d].bytes,
-							.bytes = x->have.disk_bytes[d] - s->disk[d].bytes });
-	return rc;
-}
-
 /* Before the first byte. */
 static int tell_base(struct sending *x)
 {
@@ -216,7 +197,7 @@ static int tell_base(struct sending *x)
 	if (rc != 0)
 		return rc;
 	x->id = w.number;
-	return clear_tails(x);
+	return 0;
 }
 
 int copy_based(struct sending *x)

@@ -129,7 +129,7 @@ static void tell_what_we_have(const struct store *s, bool tainted, struct word *
 		.offered = tainted ? 0 : s->disks.pair.offered,
 	};
 	for (unsigned int i = 0; i < s->config.disks; i++)
-		w->disk_bytes[i] = s->disk[i].bytes;
+		w->disk_bytes[i] = s->sizes.capacity[i];
 }
 
 /* `disks` is only held while rows are collected. */
@@ -164,7 +164,7 @@ static void look_at_sizes(const struct store *s)
 	for (unsigned int i = 0; i < s->config.disks; i++) {
 		struct disk_file now = s->disk[i];
 
-		if (disk_file_measure(&now) != 0 || now.bytes == s->disk[i].bytes)
+		if (disk_file_measure(&now) != 0 || now.bytes == s->sizes.capacity[i])
 			continue;
 		s->config.say("a disk's size has changed: the store restarts");
 		_exit(EXIT_FAILURE); /* nbdkit would wait for the emulator that is connected */

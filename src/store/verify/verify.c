@@ -393,18 +393,23 @@ int verify_request(struct store *s, char *err, size_t err_bytes)
 	return 0;
 }
 
-static unsigned int risks_of(struct store *s)
+static unsigned int risks_of(struct store *s, const struct verify_state *st)
 {
-	return s->has_damage << RISK_DAMAGE | s->lacks_undo << RISK_NO_UNDO |
+	return (st->damaged != 0) << RISK_DAMAGE | s->lacks_undo << RISK_NO_UNDO |
 	       hashes_fail(store_hashes(s)) << RISK_NO_HASHES;
 }
 
 void verify_note_damage(struct store *s, unsigned int disk, uint64_t at)
 {
-	s->has_damage = true;
+	struct verifier *v = s->verifier;
+
+	pthread_mutex_lock(&v->mutex);
+	v->state.damaged = 1;
+	verify_wake(v);
+	pthread_mutex_unlock(&v->mutex);
 	verify_say(s,
 		   "disk %s is damaged at byte %" PRIu64
-		   ", and no node has those data intact: check the guest's files",
+		   ", and no connected node has those data intact: check the guest's files",
 		   s->config.disk[disk].name, at);
 }
 
@@ -442,7 +447,7 @@ void verify_status(struct store *s, struct verify_status *out)
 		.repaired_bytes = st.repaired,
 		.completed_at = st.completed_at,
 		.due_at = verify_due_at(&st, s->config.verify_every_s, now),
-		.risks = risks_of(s),
+		.risks = risks_of(s, &st),
 		.named = named,
 		.mended_here_bytes = mended_here,
 		.mended_there_bytes = mended_there,

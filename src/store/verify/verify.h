@@ -41,6 +41,12 @@ int verify_note_unguarded(struct store *s);
 int verify_note_named(struct store *s);
 /* The backup has other data than the guest has read.  Durable; 0 or -errno. */
 [[nodiscard]] int verify_note_difference(struct store *s, struct place_range r);
+/* Reads the disk itself, and takes from the backup what has lost its hash.  0 or -errno of the disk. */
+[[nodiscard]] int verify_read_for_guest(struct store *s, unsigned int disk, uint64_t offset,
+					void *buf, size_t bytes);
+/* Advances *at to `end`.  -EBADMSG: the unit at *at has lost its hash; or the disk's error. */
+[[nodiscard]] int verify_find_damage(struct store *s, unsigned int disk, uint64_t *at,
+				     uint64_t end);
 /* The primary cannot read these bytes of its disk.  True: `buf` has the backup's. */
 [[nodiscard]] bool verify_read_backup(struct store *s, unsigned int disk, uint64_t offset,
 				      void *buf, size_t bytes);

@@ -132,6 +132,7 @@ uint64_t verify_unrepaired(const struct verify_state *v)
 void verify_name(struct verify_state *v)
 {
 	v->named = 1;
+	v->damaged = 0;
 	v->flags |= VERIFY_WANT_OWED;
 }
 
@@ -275,6 +276,7 @@ void verify_adopt(struct verify_state *v, const struct verify_state *primary, bo
 	v->flags &= ~(VERIFY_WANTS | VERIFY_FOUND_HERE);
 	v->named = 0;
 	v->unread = own.unread;
+	v->damaged = own.damaged;
 	if (heard)
 		return;
 	v->flags |= own.flags & VERIFY_WANTS;

@@ -57,6 +57,7 @@ struct verify_state {
 	uint64_t named; /* 1: these disks are the source, until a pass from the start has ended */
 	struct verify_places disputed;
 	struct verify_places unread; /* by this node, in either role */
+	uint64_t damaged;	     /* 1: RISK_DAMAGE, until an administrator names these disks */
 };
 #define VERIFY_STATE_BYTES offsetof(struct verify_state, named)
 

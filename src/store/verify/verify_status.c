@@ -37,8 +37,9 @@ const char *verify_obstacle_to_text(enum verify_obstacle o)
 const char *disk_risk_to_text(enum disk_risk r)
 {
 	static const char *const texts[DISK_RISKS] = {
-		[RISK_DAMAGE] = "a drive has damaged data, and no node has them intact: the log "
-				"names the places; check the guest's files, or restore them",
+		[RISK_DAMAGE] =
+			"a drive has damaged data, and no connected node had them intact: the log "
+			"names the places; check the guest's files, or restore them",
 		[RISK_NO_UNDO] = "the resync cannot keep the blocks that it replaces, so this node "
 				 "has no usable disks until it ends: check state_dir's free space",
 		[RISK_NO_HASHES] = "the hashes of the disks cannot be read or stored, so damage is "

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * verify_unread.c - the places that this node has failed to read.  They stay on record until they
- * can be read again: the storage has recovered, or a write has replaced the bad sectors.
+ * verify_unread.c - the places that this node has failed to read, or has found without their hash.
+ * They stay on record until they are read intact: the storage has recovered, or a write has replaced them.
  */
 #include <errno.h>
 
@@ -33,20 +33,26 @@ void verify_note_unread(struct store *s, struct place_range r)
 	pthread_mutex_unlock(&v->mutex);
 }
 
-/* Reads the beginning of *r, and shortens *r to that.  A place beyond its disk needs no read. */
+/* Reads the beginning of *r, and shortens *r to that.  A place beyond its disk needs no read.
+ * -EBADMSG: it has lost its hash. */
 static int read_first_piece(const struct verify_worker *w, struct place_range *r)
 {
 	const unsigned int disk = block_place_disk(r->from);
 	const uint64_t at = block_place_offset(r->from), size = w->store->disk[disk].bytes;
 	const struct verify_reader reader = { .buffer = w->reader.buffer };
+	uint64_t checked = at;
 	const uint8_t *data;
+	int rc;
 
 	if (at >= size) {
 		r->to = block_place(disk + 1, 0);
 		return 0;
 	}
 	r->to = min_u64(r->to, r->from + min_u64(w->reader.piece_bytes, size - at));
-	return verify_read(&reader, &w->store->verifier->disk[disk], at, r->to - r->from, &data);
+	rc = verify_read(&reader, &w->store->verifier->disk[disk], at, r->to - r->from, &data);
+	if (rc != 0 || verify_is_disputed(w->store, *r)) /* that waits for an order */
+		return rc;
+	return verify_find_damage(w->store, disk, &checked, at + r->to - r->from);
 }
 
 /* The first unit of *r, which is shortened to that, is read or else taken from the backup. */
@@ -57,8 +63,8 @@ static int mend_first_unit(const struct verify_worker *w, struct place_range *r)
 
 	r->to = min_u64(r->to, (r->from / HASH_UNIT_MAX + 1) * HASH_UNIT_MAX);
 	rc = read_first_piece(w, r);
-	if (rc != 0 &&
-	    verify_mend(w, block_place_disk(r->from), block_place_offset(r->from), false, &unused))
+	if (rc != 0 && verify_mend(w, block_place_disk(r->from), block_place_offset(r->from),
+				   rc == -EBADMSG, &unused))
 		return 0;
 	return rc;
 }

@@ -88,6 +88,7 @@ static int teardown(void **state)
 					     "state/vdb.map", "state/pair", "state/spill",
 					     "state/guard", "state/stamps", "state/rest",
 					     "state/verify", "state/undo", "state/hashes",
+					     "state/sizes",
 					     "state", "disk", "socket", "other", "vm.vda",
 					     "vm.vdb" };
 	char path[100];

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* verify_guest.c - what the guest reads, and what is saved while it is off, is checked by the hashes. */
+#include <string.h>
+
+#include "util.h"
+#include "verify_priv.h"
+
+/* Another program's writes have left the hashes behind, and are no damage. */
+static bool get_hash(struct store *s, unsigned int disk, uint64_t unit_at, uint64_t *hash)
+{
+	return !s->accepting.foreign && !s->accepting.suspect && !s->touched &&
+	       hashes_get(store_hashes(s), disk, unit_at, hash);
+}
+
+/* Reads a part of one unit.  1: the unit has lost its hash.  A write makes the hash void before it
+ * begins, so one that is valid before and after the read has met none. */
+static int read_part(struct store *s, unsigned int disk, uint64_t at, uint8_t *to, size_t bytes)
+{
+	__attribute__((uninitialized)) uint8_t whole[HASH_UNIT_MAX];
+	const struct store_file f = store_disk(s, disk);
+	const uint64_t unit_at = at - at % HASH_UNIT_MAX, size = s->disk[disk].bytes;
+	const size_t unit_bytes = min_u64(HASH_UNIT_MAX, size - unit_at);
+	uint8_t *unit = bytes == unit_bytes ? to : whole;
+	uint64_t before, after;
+
+	if (at + bytes > size || !get_hash(s, disk, unit_at, &before) ||
+	    store_file_read(&f, unit_at, unit, unit_bytes) != 0)
+		return store_file_read(&f, at, to, bytes);
+	if (unit != to)
+		memcpy(to, unit + (at - unit_at), bytes);
+	return hash_of(unit, unit_bytes) != before && get_hash(s, disk, unit_at, &after) &&
+	       after == before;
+}
+
+static size_t part_bytes(uint64_t at, uint64_t left)
+{
+	return min_u64(left, HASH_UNIT_MAX - at % HASH_UNIT_MAX);
+}
+
+/* As good as unreadable: verify_unread.c mends it as soon as there is a backup. */
+static bool note_damaged(struct store *s, unsigned int disk, uint64_t at)
+{
+	const struct place_range r = place_range(disk, at - at % HASH_UNIT_MAX, HASH_UNIT_MAX);
+	struct verifier *v = s->verifier;
+	bool is_news;
+
+	pthread_mutex_lock(&v->mutex);
+	is_news = !places_overlap(&v->state.unread, r) || v->state.damaged == 0;
+	verify_add_unread(v, r);
+	pthread_mutex_unlock(&v->mutex);
+	return is_news;
+}
+
+/* Without the backup's data the guest gets the drive's, as it would without us: most of the unit is
+ * intact, and an error would cost it all. */
+int verify_read_for_guest(struct store *s, unsigned int disk, uint64_t offset, void *buf,
+			  size_t bytes)
+{
+	for (size_t done = 0, n; done < bytes; done += n) {
+		const uint64_t at = offset + done;
+		uint8_t *to = (uint8_t *)buf + done;
+		bool is_news;
+		int rc;
+
+		n = part_bytes(at, bytes - done);
+		rc = read_part(s, disk, at, to, n);
+		if (rc < 0)
+			return rc;
+		if (rc == 0)
+			continue;
+		is_news = note_damaged(s, disk, at);
+		if (!verify_read_backup(s, disk, at, to, n) && is_news)
+			verify_note_damage(s, disk, at);
+	}
+	return 0;
+}
+
+int verify_find_damage(struct store *s, unsigned int disk, uint64_t *at, uint64_t end)
+{
+	__attribute__((uninitialized)) uint8_t unit[HASH_UNIT_MAX];
+
+	for (size_t n; *at < end; *at += n) {
+		uint64_t hash;
+		int rc;
+
+		n = part_bytes(*at, end - *at);
+		if (!get_hash(s, disk, *at, &hash) ||
+		    (hash == 0 && disk_file_hole(&s->disk[disk], *at, n) == n))
+			continue;
+		rc = read_part(s, disk, *at, unit, n);
+		if (rc != 0)
+			return rc == 1 ? -EBADMSG : rc;
+	}
+	return 0;
+}
+
+int store_check_hashes(struct store *s, unsigned int disk, uint64_t *at, uint64_t end)
+{
+	const int rc = verify_find_damage(s, disk, at, end);
+
+	/* A failure to save is no worse: the guest's read or the next verification finds it again. */
+	if (rc == -EBADMSG && note_damaged(s, disk, *at))
+		(void)verify_save(s);
+	return rc;
+}
+
+bool store_is_disputed(struct store *s)
+{
+	return verify_is_disputed(s, (struct place_range){ 0, PLACES_END });
+}
