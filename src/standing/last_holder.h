@@ -16,8 +16,9 @@
 #include "ticket.h"
 
 /* With the node's name. */
-#define LEFTOVER_ADVICE \
-	"%s has the state of a removed VM of this name: 'remusctl remove' there deletes only that"
+#define LEFTOVER_ADVICE                                                                              \
+	"%s has the state of a removed VM of this name: 'remusctl remove' there deletes only that; " \
+	"to keep that VM, see remus-troubleshooting(7)"
 
 struct node_ticket {
 	const char *name;

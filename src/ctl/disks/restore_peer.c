@@ -177,27 +177,46 @@ int restore_check_peer(struct restore *r, struct node_look *look)
 }
 
 /* The names of devices change by accident, and clones of one template look alike to disk_match(). */
-static bool has_other_volume(const struct disk_summary *s)
+static uint32_t other_volumes(const struct disk_summary *s)
 {
-	return s->condition == DISKS_REPLACED && (s->affected & s->content & ~s->files) != 0;
+	return s->condition == DISKS_REPLACED ? s->affected & s->content & ~s->files : 0;
 }
 
-/* The restore would overwrite it here, and permit that on the other nodes. */
+static uint32_t disk_bit(const struct restore *r, const char *path)
+{
+	const struct vm_disk *d = path != nullptr ? restore_disk_at(r->cfg, path) : nullptr;
+
+	return d != nullptr ? UINT32_C(1) << d->number : 0;
+}
+
+static uint32_t named_targets(const struct restore *r)
+{
+	uint32_t disks = disk_bit(r, r->ctl->disk);
+
+	for (unsigned int i = 0; i < r->ctl->maps; i++) {
+		const char *to = strchr(r->ctl->map[i], '=');
+
+		disks |= to != nullptr ? disk_bit(r, to + 1) : 0;
+	}
+	return disks;
+}
+
+/* The restore would overwrite it here, and permit that on the other nodes.  A node that cannot open its
+ * disks now finds another volume only after the order, which then does not cover it (lineage.h). */
 int restore_check_replaced(struct restore *r, struct node_look *look)
 {
 	struct node_group *g = r->ctl->dry_run ? nullptr : node_look(look, r->ctl);
-	const bool names_target = r->ctl->maps > 0 || r->ctl->disk != nullptr;
 	struct disk_summary here = { .condition = DISKS_NEW }, there;
 
 	if (g == nullptr || g->self == nullptr)
 		return 0;
-	if (ask_summary(g, g->self, &here) > 0 && has_other_volume(&here) && !names_target)
+	if (ask_summary(g, g->self, &here) > 0 && (other_volumes(&here) & ~named_targets(r)) != 0)
 		return set_err(
 			ERR(r), -EXDEV,
 			"a path here leads to another volume than the guest had, with content: "
 			"correct the path; to overwrite that disk, name it with --map or --disk");
 	for (struct node_member *m = g->member; m < g->member + g->members; m++)
-		if (m != g->self && ask_summary(g, m, &there) > 0 && has_other_volume(&there) &&
+		if (m != g->self && ask_summary(g, m, &there) > 0 && other_volumes(&there) != 0 &&
 		    disks_may_overwrite(&here, &there) != OVERWRITE_YES)
 			return set_err(
 				ERR(r), -EXDEV,

@@ -112,7 +112,8 @@ int schedule_dir_claim(const struct vm_config *cfg, const char *dir, bool writes
 		return 0;
 	rc = durable_file_write(path, ours, strlen(ours));
 	/* Another node of the VM may write the same just now. */
-	if (rc < 0 && access(path, F_OK) < 0)
+	if (rc < 0 &&
+	    (read_file_start(found, sizeof(found), "%s", path) < 0 || strcmp(found, ours) != 0))
 		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
 	return 0;
 }
