@@ -112,6 +112,14 @@ bool boot_has_lost_newest(const struct boot_facts *f)
 	       boot_may_lose_writes(&peers_view);
 }
 
+/* If the ticket names such a peer, its host was rolled back, and may have had later writes. */
+static bool peer_predates_last_resync(const struct boot_facts *f)
+{
+	return f->there.condition == DISKS_KNOWN && f->here.has_progress &&
+	       f->here.progress.line.family == f->there.lineage.family &&
+	       f->here.progress.line.count > f->there.lineage.count;
+}
+
 /* These disks may overwrite the peer's.  That the peer's are blank says nothing about these, so
  * only their lineage or an order overrules the ticket. */
 static enum boot_choice as_winner(const struct boot_facts *f)
@@ -120,6 +128,8 @@ static enum boot_choice as_winner(const struct boot_facts *f)
 		return BOOT_CONFLICT;
 	if (f->there.condition != DISKS_KNOWN && f->here.condition != DISKS_NEW &&
 	    !loss_is_ordered(f) && !has_all_that_peer_had(f))
+		return BOOT_YES;
+	if (peer_predates_last_resync(f) && !loss_is_ordered(f))
 		return BOOT_YES;
 	return is_only_choice(f) ? BOOT_ONLY_HERE : BOOT_YES;
 }

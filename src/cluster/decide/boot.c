@@ -40,11 +40,6 @@ static struct verdict is_down(struct turn *t, struct claim *ticket)
 	return YES;
 }
 
-static const struct claim *ticket_of(struct turn *t, node_set node)
-{
-	return &ra_read(t, SOURCE_NODE_TICKETS)->node_ticket[__builtin_ctzll(node)];
-}
-
 /* The ticket `none` names no node.  Its holder has the same, unless it has lost its state. */
 static bool third_node_had_part(struct turn *t, const struct claim *newest)
 {
@@ -52,11 +47,11 @@ static bool third_node_had_part(struct turn *t, const struct claim *newest)
 		return false;
 	if (newest->state != TICKET_NONE)
 		return ((newest->holder | newest->backup) & ~(t->self | t->peer)) != 0;
-	if (t->peer != 0 && ticket_of(t, t->peer)->generation > 0)
-		return !ra_same_ticket(ticket_of(t, t->peer), newest);
+	if (t->peer != 0 && ra_ticket_of(t, t->peer)->generation > 0)
+		return !ra_same_ticket(ra_ticket_of(t, t->peer), newest);
 	EACH_OF(node, ra_other_nodes(t) & ~t->peer)
-		if (ticket_of(t, node)->generation >= newest->generation ||
-		    (ticket_of(t, node)->generation == 0 && !ra_is_member(t, node)))
+		if (ra_ticket_of(t, node)->generation >= newest->generation ||
+		    (ra_ticket_of(t, node)->generation == 0 && !ra_is_member(t, node)))
 			return true;
 	return false;
 }
@@ -79,7 +74,7 @@ static node_set later_backups(struct turn *t)
 	if (!ra_has_spare_nodes(t))
 		return 0;
 	EACH_OF(node, ra_other_nodes(t) & ~t->peer) {
-		const struct claim *its = ticket_of(t, node);
+		const struct claim *its = ra_ticket_of(t, node);
 
 		if (its->generation > 0 ? ra_compare_tickets(its, &t->s->ticket) >= 0 :
 					  !ra_uses_witnesses(t) && !ra_is_member(t, node))
@@ -218,7 +213,36 @@ static bool peer_has_lost_state(struct turn *t)
 
 	return is_left_to_ticket && t->s->has_disks && !ra_uses_witnesses(t) &&
 	       t->call->parameters.cold_boot == COLD_BOOT_WHEN_NO_STATE &&
-	       (ra_nodes(t, NODES_REPORTING) & t->peer) && ticket_of(t, t->peer)->generation == 0;
+	       (ra_nodes(t, NODES_REPORTING) & t->peer) &&
+	       ra_ticket_of(t, t->peer)->generation == 0;
+}
+
+/* The peer ran the guest last, and has forgotten a pair that another node's ticket records. */
+static const char *why_peer_is_rolled_back(struct turn *t)
+{
+	struct newest_ticket n;
+	struct claim cluster;
+
+	if (!t->s->has_disks || ra_is_newer(t, FILE_EFFECTIVE, UNINVITED_S) ||
+	    is_down(t, &cluster).answer != VERDICT_YES)
+		return nullptr;
+	n = ra_newest_ticket(t, &t->s->ticket, &cluster);
+	if (n.outdoes_holder == 0 || n.ticket.holder != t->peer)
+		return nullptr;
+	if (n.outdoes_holder != t->self)
+		return TEXT(
+			t,
+			"%s was rolled back, and %s has newer disks: 'crm_resource --ban -r %s -N %s' "
+			"gives it an instance",
+			NAME(t, t->peer), NAME(t, n.outdoes_holder), t->call->resource,
+			NAME(t, t->self));
+	if (!n.is_behind || t->s->disks_boot != BOOTS || ra_uses_witnesses(t))
+		return nullptr;
+	return TEXT(
+		t,
+		"%s ran %s last, but was rolled back: 'remusctl source %s' on %s boots there, and "
+		"loses what the guest wrote on %s alone",
+		NAME(t, t->peer), t->call->vm, t->call->vm, NAME(t, t->self), NAME(t, t->peer));
 }
 
 /* remusd does not know the other nodes' tickets. */
@@ -228,8 +252,11 @@ const char *ra_why_disks_defer(struct turn *t)
 	struct newest_ticket n;
 	struct claim cluster;
 
-	if (t->s->state != BACKUP_EMPTY || t->s->link_up || t->peer == 0 ||
-	    (!conflict && !peer_has_lost_state(t)) || is_down(t, &cluster).answer != VERDICT_YES)
+	if (t->s->state != BACKUP_EMPTY || t->s->link_up || t->peer == 0)
+		return nullptr;
+	if (!conflict && !peer_has_lost_state(t))
+		return why_peer_is_rolled_back(t);
+	if (is_down(t, &cluster).answer != VERDICT_YES)
 		return nullptr;
 	n = ra_newest_ticket(t, &t->s->ticket, &cluster);
 	if (n.ticket.holder == t->self || !n.is_behind || third_node_had_part(t, &n.ticket))

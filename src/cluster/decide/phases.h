@@ -61,10 +61,14 @@ bool ra_same_ticket(const struct claim *a, const struct claim *b);
 bool ra_is_behind(const struct turn *t, const struct claim *own, const struct claim *cluster);
 bool ra_is_behind_cluster(struct turn *t); /* by the stored ticket */
 
+/* A new instance has heard from its primary by then, if there is one. */
+#define UNINVITED_S 20
+
 /* The verdict of last_holder.h on the cluster's ticket and those of all nodes. */
 struct newest_ticket {
 	struct claim ticket;
-	node_set owner; /* the node that has it; 0: the cluster */
+	node_set owner;		 /* the node that has it; 0: the cluster */
+	node_set outdoes_holder; /* as in struct last_holder */
 	bool has_run;
 	bool is_behind;	  /* this node */
 	bool is_leftover; /* its state, of a removed VM */
@@ -72,6 +76,7 @@ struct newest_ticket {
 
 struct newest_ticket ra_newest_ticket(struct turn *t, const struct claim *own,
 				      const struct claim *cluster);
+const struct claim *ra_ticket_of(struct turn *t, node_set node); /* as that node reports it */
 node_set ra_peer_by_ticket(struct turn *t);
 /* NULL, or why the guest must neither record its ticket nor go on alone. */
 const char *ra_why_not_leading(struct turn *t);

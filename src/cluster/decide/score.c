@@ -93,13 +93,41 @@ void ra_set_score(struct turn *t)
 	AND_THEN(t, note_score, .score = t->arg.score);
 }
 
+/* The generation in which that node and this one were a pair, if no older than the ticket here; else 0. */
+static uint64_t pair_generation(struct turn *t, node_set node)
+{
+	const struct claim *its = ra_ticket_of(t, node);
+	const bool is_pair = (its->holder | its->backup) == (node | t->self) && its->backup != 0;
+
+	return is_pair && ra_compare_tickets(its, &t->s->ticket) >= 0 ? its->generation : 0;
+}
+
+/* A host that was rolled back shows only when two remusd compare their disks.  So before a boot, the
+ * other instance goes to the node that has had the guest together with this one. */
+static void invite_partner(struct turn *t)
+{
+	if (t->s->ticket.generation == 0 || t->peer == 0)
+		return;
+	EACH_OF(node,
+		ra_other_nodes(t) & ra_nodes(t, NODES_STOPPED) & ~ra_nodes(t, NODES_WITH_SCORE))
+		if (pair_generation(t, node) > pair_generation(t, t->peer)) {
+			LOG(t, LOG_INFO, "%s had a part in the last run, and is to get an instance",
+			    NAME(t, node));
+			STEP(t, STEP_SCORE, .score = SCORE_OFFER, .nodes = node);
+		}
+}
+
 /* Pacemaker is not to try a promotion that would be refused for the shared disks. */
 void ra_rate(struct turn *t)
 {
 	bool awaits_fencing = t->s->state == BACKUP_STANDBY && ra_exists(t, FILE_UNFENCED) &&
 			      ra_peer_may_write(t);
+	const int score = awaits_fencing ? SCORE_NEVER : ra_score(t);
 
-	THEN(t, ra_set_score, .score = awaits_fencing ? SCORE_NEVER : ra_score(t));
+	if (t->s->state == BACKUP_EMPTY && t->s->has_disks && score > SCORE_OFFER &&
+	    score != t->r.told.score)
+		THEN(t, invite_partner);
+	THEN(t, ra_set_score, .score = score);
 }
 
 /*

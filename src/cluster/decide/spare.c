@@ -13,8 +13,6 @@
 /* A ban lasts longer while it helps: a preference may draw the instance back. */
 #define BAN_S 60
 #define HELPFUL_BAN_S 600
-/* A new instance has heard from its primary by then, if there is one. */
-#define UNINVITED_S 20
 
 static void note_no_bans(struct turn *t)
 {

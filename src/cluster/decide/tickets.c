@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* tickets.c - asks last_holder.h which ticket is the newest, and keeps the cluster's copy of it. */
+#include <string.h>
+
 #include "last_holder.h"
 #include "phases.h"
 
@@ -68,10 +70,18 @@ static struct newest_ticket judge(const struct turn *t, const struct claim *own,
 	for (unsigned int i = 0; i < f.nodes; i++)
 		if (last.known_by == f.node[i].name)
 			n = (struct newest_ticket){ .ticket = *claim[i], .owner = node[i] };
+	for (unsigned int i = 0; i < f.nodes; i++)
+		if (strcmp(last.outdoes_holder, f.node[i].name) == 0)
+			n.outdoes_holder = node[i];
 	n.has_run = last.generation != 0;
 	n.is_behind = last_holder_excludes_self(&last, &f.node[0]);
 	n.is_leftover = last.self_is_leftover;
 	return n;
+}
+
+const struct claim *ra_ticket_of(struct turn *t, node_set node)
+{
+	return &ra_read(t, SOURCE_NODE_TICKETS)->node_ticket[__builtin_ctzll(node)];
 }
 
 struct newest_ticket ra_newest_ticket(struct turn *t, const struct claim *own,
@@ -208,7 +218,7 @@ void ra_note_meeting(struct turn *t, const struct claim *own)
 
 	if (peer == 0 || (cluster = ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket) == NULL)
 		return;
-	theirs = &ra_read(t, SOURCE_NODE_TICKETS)->node_ticket[__builtin_ctzll(peer)];
+	theirs = ra_ticket_of(t, peer);
 	if (own->generation > 0 && !has_missed(cluster, own))
 		STEP(t, STEP_TELL, .topic = TOPIC_MET, .text = "true", .nodes = peer);
 	if (theirs->generation > 0 && !has_missed(cluster, theirs))
@@ -221,9 +231,7 @@ static bool peer_can_tell(struct turn *t)
 {
 	if (!(ra_nodes(t, NODES_JOINED) & t->peer))
 		return false;
-	return (ra_nodes(t, NODES_REPORTING) & t->peer) ||
-	       ra_read(t, SOURCE_NODE_TICKETS)->node_ticket[__builtin_ctzll(t->peer)].generation >
-		       0;
+	return (ra_nodes(t, NODES_REPORTING) & t->peer) || ra_ticket_of(t, t->peer)->generation > 0;
 }
 
 /* Under another ticket than protected(), the peer could not have booted without this node either. */
