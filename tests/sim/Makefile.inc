@@ -218,6 +218,7 @@ tests_sim_agent_sim_SOURCES = \
 	tests/sim/agent/plain.c \
 	tests/sim/agent/plans.c \
 	tests/sim/agent/remusd.c \
+	tests/sim/agent/renewal.c \
 	tests/sim/agent/resync.c \
 	tests/sim/agent/rules.c \
 	tests/sim/agent/rules.h \
@@ -238,6 +239,7 @@ AGENT_RULES_WRAP = \
 	-Wl,--wrap=arbiter_census_outlook \
 	-Wl,--wrap=boot_choose \
 	-Wl,--wrap=discard_decide \
+	-Wl,--wrap=disks_may_overwrite \
 	-Wl,--wrap=fence_guard_judge \
 	-Wl,--wrap=fence_guard_lone_guests \
 	-Wl,--wrap=primary_could_switch_over \

@@ -22,11 +22,15 @@ sim agent_sim
 [ -x "$SIM_PATH" ] || { echo "remus-witness is not built"; exit 77; }
 holds --schedules 250 --seed 1
 happened events faults boots handovers takeovers refusals shutdowns fenced vetoes commands promises
-happened resyncs partial_resyncs rescues reinstalls rollbacks
+happened resyncs partial_resyncs rescues reinstalls rollbacks renewals
 REMUS_SIM_SLOW_TICKETS=1 holds --schedules 60 --seed 1
 holds --neighbours --schedules 250 --seed 1 # each cluster once
 happened outages comparisons refusals named last_copy
 holds --neighbours --replay 22749 # migration-threshold=1, and a backup that is restarted as it connects
+# A host is rolled back, and other nodes than its peer can show it: the agent has to ask them.
+for seed in 1799 8961 17131; do
+	holds --replay "$seed"
+done
 holds --replay 77 # the next two find their plans in the file
 replays_alike
 # A search skips most seeds, and ends at the first find.

@@ -44,7 +44,7 @@ static void set_standby(struct node *n, bool on)
 	set(n->name, "-set", "standby", on ? "true" : NULL);
 }
 
-static void set_disabled(struct sim_vm *v, bool on)
+void admin_disables(struct sim_vm *v, bool on)
 {
 	v->disabled = on;
 	set(v->name, "-meta", "target-role", on ? "Stopped" : NULL);
@@ -156,7 +156,7 @@ static void disable(void)
 {
 	struct sim_vm *v = any_vm();
 
-	set_disabled(v, !v->disabled);
+	admin_disables(v, !v->disabled);
 }
 
 static void cleanup(void)
@@ -324,14 +324,20 @@ static enum obeyed obey(struct task *t, struct instance *i, const char *reason)
 {
 	json_t *request = must(named_request(reason)), *reply = NULL;
 	enum obeyed obeyed = is(text_of(request, "cmd"), "source") ? NAMED_SOURCE : MOVED_TICKET;
+	const bool meets_promotion = is(i->running, "promote");
+	const pid_t pid = i->d.pid;
+	enum agent_reply how;
 
 	tell("admin: on %s: %s", i->node->name, reason);
 	counts->commands++;
 	i->vm->may_lose_writes |= strstr(reason, " lose") != NULL ||
 				  strstr(reason, " discard") != NULL;
 	world.meddled = true;
-	if (remusd_ask(t, i, request, 30 * SECOND, &reply) != REPLY_DONE ||
-	    !json_is_true(json_object_get(reply, "ok")))
+	how = remusd_ask(t, i, request, 30 * SECOND, &reply);
+	/* After a promotion that has failed, Pacemaker restarts the instance. */
+	if (how != REPLY_DONE && meets_promotion && i->d.pid != pid)
+		obeyed = INTERRUPTED;
+	else if (how != REPLY_DONE || !json_is_true(json_object_get(reply, "ok")))
 		violate("stuck: the command in the status of %s fails on %s: %s", i->vm->name,
 			i->node->name, reply != NULL ? text_of(reply, "error") : "no reply");
 	json_decref(reply);
@@ -394,7 +400,7 @@ static bool ban_nodes_without_disks(struct task *t, struct sim_vm *v)
 }
 
 /* Pacemaker does not know which node has disks.  It starts the instances elsewhere after a ban. */
-static void seek_disks(struct task *t, struct sim_vm *v)
+void admin_seeks_disks(struct task *t, struct sim_vm *v)
 {
 	if (!ban_nodes_without_disks(t, v))
 		return;
@@ -410,6 +416,7 @@ static void seek_disks(struct task *t, struct sim_vm *v)
 static void start_where_told(struct task *t, struct sim_vm *v)
 {
 	struct instance *told = NULL;
+	bool names_loss = false;
 	char advice[80];
 	bool is_down = true;
 
@@ -419,13 +426,16 @@ static void start_where_told(struct task *t, struct sim_vm *v)
 
 		is_down &= !is(text_of(status, "role"), "primary") &&
 			   !is(text_of(status, "state"), "standby");
-		if (why != NULL && strstr(why, "after a rollback") != NULL)
+		if (why != NULL && strstr(why, "after a rollback") != NULL) {
 			told = instance_of(v->name, node_named(text_of(status, "peer")));
+			names_loss = strstr(why, " lose") != nullptr;
+		}
 		json_decref(status);
 	}
 	if (!is_down || told == NULL)
 		return;
-	snprintf(advice, sizeof(advice), "'remusctl start %.3s --peer-is-dead'", v->name);
+	snprintf(advice, sizeof(advice), "'remusctl start %.3s --peer-is-dead'%s", v->name,
+		 names_loss ? " loses writes" : "");
 	obey(t, told, advice);
 	pause_ms(t, 20 * SECOND);
 }
@@ -461,7 +471,7 @@ static void try_other_disks(struct task *t, struct sim_vm *v)
 	while (bans < world.nodes && !t->killed && (i = agent_advising(v, "--ban")) != NULL) {
 		admin_bans(i);
 		bans++;
-		await(t, has_guest, v, 20 * SECOND);
+		await(t, has_guest, v, 35 * SECOND);
 	}
 	if (t->killed)
 		return;
@@ -483,13 +493,32 @@ static void boot_always(struct task *t, struct sim_vm *v)
 	v->boots_always = false;
 }
 
+/* False: no status names one. */
+static bool remove_leftover(struct task *t, struct sim_vm *v)
+{
+	EACH_INSTANCE(i, v) {
+		json_t *status = status_on(t, i);
+		const char *why = text_of(status, "disks_boot_why");
+		const bool is_leftover = why != nullptr &&
+					 strstr(why, "'remusctl remove'") != nullptr;
+
+		json_decref(status);
+		if (is_leftover) {
+			tell("admin: on %s: 'remusctl remove'", i->node->name);
+			renewal_remove_state(i, ticket_vm_id(&i->ticket) + 1);
+			return true;
+		}
+	}
+	return false;
+}
+
 void admin_attends(struct task *t)
 {
 	EACH_NODE(n)
 		if (n != world.absent && (!n->up || world.now_ms < n->booted_ms + JOIN_MS))
 			return;
 	EACH_VM(v) {
-		if (v->disabled)
+		if (v->disabled || remove_leftover(t, v))
 			continue;
 		struct instance *advised = agent_advising(v, "'remusctl source");
 
@@ -497,14 +526,14 @@ void admin_attends(struct task *t)
 			try_other_disks(t, v);
 		} else if (advised != nullptr &&
 			   (agent_advising(v, "--ban") == advised ||
-			    agent_advising(v, "was reinstalled") == advised)) {
+			    agent_advising(v, " last, but was ") == advised)) {
 			obey(t, advised, "'remusctl source VM' loses writes");
 			pause_ms(t, 20 * SECOND);
 		} else if (admin_obeys_status(t, v) != NO_COMMAND) {
 			pause_ms(t, 20 * SECOND);
 		} else {
 			start_where_told(t, v);
-			seek_disks(t, v);
+			admin_seeks_disks(t, v);
 			if (agent_advising(v, "has lost its state") != NULL)
 				boot_always(t, v);
 		}
@@ -547,7 +576,7 @@ static void give_order(const char *what, struct demand *d)
 	if (is(what, "move")) {
 		locate(guest->d.peer, "INFINITY", "Promoted");
 	} else if (is(what, "disable")) {
-		set_disabled(d->vm, true);
+		admin_disables(d->vm, true);
 		d->not_guest = NULL;
 		EACH_INSTANCE(i, d->vm)
 			d->empty[i - d->vm->on] = i;

@@ -317,7 +317,7 @@ void citizen_judge(struct task *t, const char *when)
 		tell("the cluster is as good as its twin");
 		counts->comparisons++;
 		counts->last_copy += v.keeps_last_copy;
-		counts->no_disks += v.lacks_disks;
+		counts->not_allowed += v.lacks_disks;
 	} else if (is_named || (here != NULL && is_named_by_doctor(true))) {
 		counts->named++;
 	} else {

@@ -19,6 +19,7 @@
  *   fence_race.c   a split of two nodes without witnesses
  *   host_faults.c  those of drives, QEMU and whole hosts, and one-way links
  *   snapshots.c    a host is rolled back, or installed anew
+ *   renewal.c      a VM is removed, and its name is used again
  *   oracle.c       what must hold; it sees guests, replicas and disks, and nothing of the agent
  *   membership.c   power, corosync's partitions and quorum, the CIB on disk, sbd
  *   controller.c   Pacemaker's controller: transitions
@@ -229,12 +230,13 @@ struct instance {
 	struct copy kept; /* counts while NAME.kept exists */
 	bool kept_protects;
 	struct record history[SLOTS];
-	pid_t monitor[SLOTS]; /* the task that repeats it */
-	const char *running;  /* the executor's action; NULL: none */
-	uint64_t idle_ms;     /* for which that has waited for nothing */
-	bool slow_monitor;    /* the next one times out */
-	bool rolled_back;     /* the oracle's: and its disks have not been current since */
-	bool is_ordered;      /* the oracle's: the plan that it follows shuts the VM down */
+	pid_t monitor[SLOTS];  /* the task that repeats it */
+	const char *running;   /* the executor's action; NULL: none */
+	uint64_t idle_ms;      /* for which that has waited for nothing */
+	bool slow_monitor;     /* the next one times out */
+	bool loss_shows;       /* the oracle's: before its boot, see could_know_of_loss() */
+	bool has_foreign_data; /* the oracle's: its image is not this VM's, and nobody gave it up */
+	bool is_ordered;       /* the oracle's: the plan that it follows shuts the VM down */
 	unsigned int failed_promotions; /* in a row */
 };
 
@@ -287,10 +289,10 @@ struct world {
 	bool gentle;  /* no fault so far is a reason for a guest to stop serving */
 	bool stirred; /* an event may have woken a task */
 	bool witnesses, sbd;
-	bool storage_on_link; /* the images are reached over the replication network */
-	bool constrained;     /* the administrator has changed the configuration */
-	bool meddled;	      /* a host has lost its past, or a loss was accepted */
-	bool witness_rolled_back;
+	bool storage_on_link;	   /* the images are reached over the replication network */
+	bool constrained;	   /* the administrator has changed the configuration */
+	bool meddled;		   /* a host has lost its past, or a loss was accepted */
+	bool rolled_back;	   /* a host, with its witness */
 	const struct node *absent; /* it has left for good */
 	uint64_t grace_ms;	   /* that a guest may be silent longer, even under gentle faults */
 	uint64_t noticed_ms;	   /* by then the status has to show all faults so far */
@@ -378,11 +380,13 @@ static inline size_t pick(size_t below)
 void admin_changes(void);
 void admin_shuts_down(struct node *n);
 void admin_bans(const struct instance *i);
+void admin_disables(struct sim_vm *v, bool on);
 void admin_undoes(void);
 void admin_cleans_up(void);
-enum obeyed { NO_COMMAND, NAMED_SOURCE, MOVED_TICKET };
+enum obeyed { NO_COMMAND, NAMED_SOURCE, MOVED_TICKET, INTERRUPTED };
 enum obeyed admin_obeys_status(struct task *t, struct sim_vm *v);
 void admin_attends(struct task *t); /* to each status, once all hosts are back */
+void admin_seeks_disks(struct task *t, struct sim_vm *v); /* if no instance has any */
 void admin_orders(struct task *t);
 
 /* ---- faults.c ---- */
@@ -403,6 +407,11 @@ void fault_cut_storage(void);
 
 void fault_fence_race(struct task *t);
 
+/* ---- renewal.c ---- */
+
+void fault_renewal(struct task *t);
+void renewal_remove_state(struct instance *i, uint64_t next_vm_id); /* as `remusctl remove` */
+
 /* ---- host_faults.c ---- */
 
 void snapshots_begin_taking(void); /* of each host, now and then */
@@ -422,7 +431,8 @@ void snapshot_take(const struct node *n);
 bool snapshot_exists(const struct node *n);
 /* The host is off for these two. */
 void snapshot_restore(struct node *n);
-void host_reinstall(struct node *n, bool keeps_images);
+enum new_images { IMAGES_BLANK, IMAGES_KEPT, IMAGES_FOREIGN };
+void host_reinstall(struct node *n, enum new_images images);
 
 /* ---- oracle.c ---- */
 
@@ -443,7 +453,7 @@ void oracle_pressed(struct instance *i); /* its power button */
 void oracle_powered_off(struct instance *i);
 /* Before each.  `dying` NULL: it is of another kind. */
 void oracle_fault(const struct node *dying, uint64_t age_ms);
-void oracle_host_forgot(const struct node *rolled_back); /* NULL: one was installed anew */
+void oracle_host_forgot(void);
 bool has_all_writes(const struct instance *i);
 bool any_node_has(struct sim_vm *v, bool all_writes,
 		  const struct node *except); /* disks that are neither blank nor torn */
@@ -626,10 +636,10 @@ bool images_journal_works(const struct instance *i);
 void images_write(struct instance *i, struct instance *backup, unsigned int region, uint64_t value);
 void images_tend(struct instance *i); /* each second */
 void images_read(const struct instance *i,
-		 uint64_t region[REGIONS]);	  /* with the journal's writes */
-bool images_are_usable(const struct instance *i); /* neither blank nor torn */
-/* No store runs for these two. */
-void images_lose_state(struct instance *i, bool keeps_image);
+		 uint64_t region[REGIONS]);	  /* as a boot would find them */
+bool images_are_usable(const struct instance *i); /* neither blank nor torn for good */
+/* No store runs for these three. */
+void images_lose_state(struct instance *i, enum new_images image);
 struct disk_files *images_save(const struct instance *i); /* the caller frees it */
 void images_restore(struct instance *i, const struct disk_files *saved);
 
@@ -645,7 +655,6 @@ void resync_finish(struct instance *primary); /* if one is under way */
 /* ---- disk_calls.c ---- */
 
 void disks_ask_peer(struct instance *i);
-bool hears_peer(const struct instance *i); /* about its disks, when it last asked */
 
 /* ---- commands.c ---- */
 
@@ -680,7 +689,9 @@ enum witness_disk_state { DISK_WELL, DISK_SLOW, DISK_BROKEN };
 
 void witnesses_begin(void);
 void witnesses_tick(void);
-void witnesses_lose(unsigned int percent);	      /* of the requests to them from other hosts */
+void witnesses_lose(unsigned int percent); /* of the requests to them from other hosts */
+const struct ticket *witness_ticket_for(const struct instance *i,
+					const struct node *host); /* NULL: silent */
 bool witnesses_grant_alone(const struct instance *i); /* by the latest that any has stored */
 void witness_start(const struct node *host);	      /* unless it runs */
 void witness_kill(const struct node *host);

@@ -34,6 +34,8 @@ void counts_print(const void *sums)
 	SHOW(reinstalls);
 	SHOW(rollbacks);
 	SHOW(searches);
+	SHOW(renewals);
+	SHOW(undone);
 	SHOW(outages);
 	SHOW(comparisons);
 	printf(" excuses:");
@@ -46,12 +48,14 @@ void counts_print(const void *sums)
 	SHOW(host_shutdown);
 	SHOW(ordered_loss);
 	SHOW(no_disks);
+	SHOW(no_quorum);
 	SHOW(one_action);
 	SHOW(unnoticed);
 	SHOW(destroyed);
 	SHOW(last_seat);
 	SHOW(unseen_rollback);
 	SHOW(named);
+	SHOW(not_allowed);
 	SHOW(last_copy);
 	SHOW(failed_tools);
 	SHOW(on_fail_fence);

@@ -10,6 +10,7 @@ struct counts {
 	uint64_t boots, handovers, takeovers, refusals, preserved, shutdowns, fenced, timeouts;
 	uint64_t partitions, vetoes, commands, promises;
 	uint64_t resyncs, partial_resyncs, rescues, reinstalls, rollbacks, searches;
+	uint64_t renewals, undone;
 	uint64_t outages, comparisons; /* with neighbours */
 
 	/*
@@ -26,26 +27,28 @@ struct counts {
 	 * host_shutdown    An administrator shuts down the host of the last copy.
 	 * ordered_loss     The command that the status names loses writes, or ends a copy that is
 	 *                  preserved on a node without an instance.
-	 * no_disks         The newest disks are off or destroyed, and no node with an instance has
-	 *                  consistent older ones.  With neighbours: no allowed node has the newest disks.
+	 * no_disks         Each node that is up has blank disks, or a part of its first copy.
+	 * no_quorum        A host has lost its past, and Pacemaker starts no instance for lack of quorum.
 	 * one_action       With batch-limit=1, failing fencing leaves no turn for a promotion or a new
 	 *                  backup.  Without witnesses, starts on a hung state directory take all turns.
 	 * unnoticed        A protected primary is not survived, for a fault that its status may not show yet.
-	 * destroyed        A rollback has destroyed the only disks with all writes.
+	 * destroyed        Older disks boot after a rollback, no disks have all writes any more, and no
+	 *                  ticket or disk in reach shows that: could_know_of_loss() in oracle.c.
 	 * last_seat        One of three hosts is off, and a remaining voter cannot store its vote in time.
-	 * unseen_rollback  Older disks boot after a rollback that no node can show, or after every host
-	 *                  that is up was reinstalled.
+	 * unseen_rollback  The same while a node out of reach has all writes, or its record lags by a
+	 *                  second.  Or every host that is up was reinstalled.
 	 *
 	 * With neighbours:
 	 * named            The placement differs from the twin's, and doctor objects to a constraint or default.
+	 * not_allowed      A guest stays down, since the constraints allow it on no node with the newest disks.
 	 * last_copy        A guest keeps running where the twin would end it.
 	 * failed_tools     A node on which Pacemaker's tools have failed is fenced.
 	 * on_fail_fence    The default on-fail=fence fences a node whose instance has failed.
 	 */
 	uint64_t unlucky, voided, unguarded, veto_over, overtaken, watchdog, host_shutdown,
-		ordered_loss, no_disks, one_action, unnoticed, destroyed, last_seat,
+		ordered_loss, no_disks, no_quorum, one_action, unnoticed, destroyed, last_seat,
 		unseen_rollback;
-	uint64_t named, last_copy, failed_tools, on_fail_fence; /* with neighbours */
+	uint64_t named, not_allowed, last_copy, failed_tools, on_fail_fence; /* with neighbours */
 };
 
 void counts_print(const void *sums);

@@ -134,22 +134,20 @@ static void changes(struct task *t)
 	pause_ms(t, draw(0, 20 * SECOND));
 }
 
-static bool has_instance_with_disks(struct sim_vm *v)
+static bool has_instance(struct sim_vm *v)
 {
 	EACH_INSTANCE(i, v)
-		if (i->d.pid != 0 && images_are_usable(i))
+		if (i->d.pid != 0)
 			return true;
 	return false;
-}
-
-static bool has_newest_disks(const struct sim_vm *v, const struct node *host)
-{
-	return host < world.node + world.nodes && has_all_writes(&v->on[host - world.node]);
 }
 
 /* Naming the source settles only the disks, so the ticket may need a second command. */
 static void follow_status(struct task *t, struct sim_vm *v)
 {
+	admin_seeks_disks(t, v);
+	if (serves(v))
+		return;
 	for (size_t commands = 2; commands > 0; commands--) {
 		enum obeyed obeyed = admin_obeys_status(t, v);
 
@@ -158,7 +156,7 @@ static void follow_status(struct task *t, struct sim_vm *v)
 				v->name);
 		if (await(t, serves, v, 10 * SECOND + (obeyed == NAMED_SOURCE ? world.sync_ms : 0)))
 			return;
-		if (obeyed != NAMED_SOURCE)
+		if (obeyed == MOVED_TICKET)
 			break;
 	}
 	violate("stuck: %s does not serve after the command in its status", v->name);
@@ -181,8 +179,11 @@ static void do_without_host(struct task *t)
 		while (pause_ms(t, 5 * SECOND) && !serves(v) && world.now_ms < end_ms);
 		if (serves(v) || t->killed)
 			continue;
-		if (!has_instance_with_disks(v) && (world.meddled || has_newest_disks(v, absent)))
+		here = largest_partition();
+		if (!any_node_has(v, false, absent))
 			counts->no_disks++;
+		else if (world.meddled && !has_instance(v) && !has_quorum())
+			counts->no_quorum++;
 		else
 			follow_status(t, v);
 	}
@@ -370,7 +371,7 @@ static const struct trouble {
 	{ "blackout", blackout, 1, false },  { "attrition", attrition, 1, false },
 	{ "gentle", gentle, 2, true },	     { "ups", ups, 1, true },
 	{ "ailing", ailing, 2, false },	     { "forgetting", forgetting, 2, false },
-	{ "two-ports", two_ports, 1, true },
+	{ "two-ports", two_ports, 1, true }, { "renewal", fault_renewal, 1, false },
 };
 
 static bool suits(const struct trouble *k)
@@ -413,7 +414,7 @@ static void run_course(struct task *t)
 
 	if (!await(t, all_protected, NULL, PATIENCE_MS))
 		violate("disobeyed: a new VM is not protected");
-	if (pick(trouble == forgetting ? 2 : 4) == 0)
+	if (trouble != fault_renewal && pick(trouble == forgetting ? 2 : 4) == 0)
 		snapshots_begin_taking();
 	if (!pause_ms(t, draw(2 * SECOND, 12 * SECOND)))
 		return;

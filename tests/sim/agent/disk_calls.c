@@ -40,11 +40,6 @@ void disks_ask_peer(struct instance *i)
 	s->peer.heard_ms = now_boot_ms();
 }
 
-bool hears_peer(const struct instance *i)
-{
-	return vm_of(i)->source.peer.state == PEER_DISKS_HEARD;
-}
-
 enum peer_disks vm_source_peer(const struct vm *vm)
 {
 	return vm->source.peer.state;

@@ -114,16 +114,17 @@ static void cut_one_way(void)
 
 static void reinstall(struct node *n)
 {
-	bool keeps_images = pick(2) != 0;
+	static const char *const names[] = { "loses its images", "keeps its images",
+					     "has foreign data at their paths" };
+	const enum new_images images = (enum new_images)pick(ARRAY_LEN(names));
 
 	if (n->up)
 		fault_power_off(n);
-	tell("fault: %s is installed anew, and %s its images", n->name,
-	     keeps_images ? "keeps" : "loses");
+	tell("fault: %s is installed anew, and %s", n->name, names[images]);
 	counts->reinstalls++;
-	host_reinstall(n, keeps_images);
+	host_reinstall(n, images);
 	n->is_new = true;
-	oracle_host_forgot(NULL);
+	oracle_host_forgot();
 }
 
 static void roll_back(struct node *n)
@@ -133,7 +134,8 @@ static void roll_back(struct node *n)
 	tell("fault: %s is rolled back", n->name);
 	counts->rollbacks++;
 	snapshot_restore(n);
-	oracle_host_forgot(n);
+	world.rolled_back = true;
+	oracle_host_forgot();
 }
 
 static void take_snapshots(struct task *t)

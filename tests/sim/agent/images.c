@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
  * images.c - a node's disk for a VM, under the real journal, dirty bitmaps and lineage.  The guard
- * (src/store/guard) is a model: no other program writes to an image here, and no file loses what
- * was not synced.  admin_sim and store_sim have those faults.
+ * (src/store/guard) and the undo log are models: no other program writes to an image here, and no
+ * file loses what was not synced.  admin_sim and store_sim have those faults.
  */
 #include "images.h"
 
@@ -73,6 +73,8 @@ static int image_write(void *files, uint64_t at, const struct iovec *iov, int io
 
 static uint64_t region_of(const struct disk_files *f, unsigned int region)
 {
+	if (f->has_older)
+		return f->older_region[region];
 	return f->journalled[region] != 0 ? f->journalled[region] : f->region[region];
 }
 
@@ -121,8 +123,28 @@ void images_depart(struct images *s)
 	s->departed = true;
 }
 
+/* As store_undo_restore(). */
+static void bring_back(struct images *s)
+{
+	struct disk_files *f = &s->files;
+
+	if (!f->has_older)
+		return;
+	for (unsigned int k = 0; k < REGIONS; k++)
+		if (f->region[k] != f->older_region[k])
+			images_write_through(s, k, f->older_region[k]);
+	f->summary = f->older;
+	f->has_older = s->departed = false;
+	backing_drop_landmarks(s->backing);
+	backing_set_progress(s->backing, &f->older.progress);
+	store_did(backing_store_progress(s->backing), "store its older progress");
+	store_did(pair_note(&s->pair, s->pair.id, 0, true), "note its older disks");
+	counts->undone++;
+}
+
 void images_accept(struct instance *i)
 {
+	bring_back(i->images);
 	if (i->images->files.summary.condition == DISKS_NEW)
 		advance(&i->images->files.summary, false);
 }
@@ -131,12 +153,17 @@ void images_name_source(struct instance *i)
 {
 	struct disk_summary *s = &i->images->files.summary;
 
+	bring_back(i->images);
+	EACH_INSTANCE(each, i->vm)
+		each->has_foreign_data = false;
 	advance(s, true);
 	s->lineage.named_ms = s->changed_ms = date_ms() + 1;
 }
 
 const struct disk_summary *images_summarize(struct images *s)
 {
+	if (s->files.has_older)
+		return &s->files.older;
 	s->files.summary.has_progress = true;
 	s->files.summary.progress = backing_progress(s->backing);
 	return &s->files.summary;
@@ -299,7 +326,9 @@ void images_read(const struct instance *i, uint64_t region[REGIONS])
 
 bool images_are_usable(const struct instance *i)
 {
-	return i->images->files.summary.content != 0 && !i->images->files.summary.torn;
+	const struct disk_files *f = &i->images->files;
+
+	return f->has_older || (f->summary.content != 0 && !f->summary.torn);
 }
 
 /* ---- the drive's life ---- */
@@ -317,16 +346,20 @@ void images_destroy(struct instance *i)
 	free(i->images);
 }
 
-void images_lose_state(struct instance *i, bool keeps_image)
+void images_lose_state(struct instance *i, enum new_images image)
 {
 	struct disk_files *f = &i->images->files;
 	uint64_t region[REGIONS] = { 0 }, written_ms = f->summary.written_ms;
 
-	if (keeps_image)
+	if (image == IMAGES_KEPT) {
 		memcpy(region, f->region, sizeof(region));
+	} else if (image == IMAGES_FOREIGN) {
+		region[REGIONS - 1] = 1; /* the guest's first write, at another place */
+		written_ms = DATE_S * SECOND - 1;
+	}
 	memset(f, 0, sizeof(*f));
 	memcpy(f->region, region, sizeof(region));
-	survey(f, keeps_image ? written_ms : 0);
+	survey(f, image != IMAGES_BLANK ? written_ms : 0);
 }
 
 struct disk_files *images_save(const struct instance *i)

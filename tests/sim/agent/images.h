@@ -18,6 +18,10 @@ struct disk_files {
 	uint64_t region[REGIONS];     /* the number of the last write to each */
 	uint64_t journalled[REGIONS]; /* the same of the journal; 0: none */
 	struct disk_summary summary;  /* the guard's record */
+	/* In place of undo.c: the disk before the resync that has torn it, if that was this VM's. */
+	bool has_older;
+	uint64_t older_region[REGIONS];
+	struct disk_summary older;
 	uint8_t note[PAIR_BYTES], map[CHANGES_SECTOR], journal[JOURNAL_BYTES_MIN];
 	uint8_t formers[FORMERS_PLACES * PAIR_BYTES + (NODES_MAX - 1) * REGION_BYTES];
 };

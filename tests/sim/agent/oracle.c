@@ -11,6 +11,8 @@
  *  - Under gentle faults the guest keeps serving.
  *  - Without a fault, a stop or demotion waits only while a guest shuts down.
  */
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cluster_world.h"
@@ -66,48 +68,96 @@ bool any_node_has(struct sim_vm *v, bool all_writes, const struct node *except)
 	return false;
 }
 
-void oracle_host_forgot(const struct node *rolled_back)
+void oracle_host_forgot(void)
 {
 	world.meddled = true;
-	world.witness_rolled_back |= world.witnesses && rolled_back != NULL;
-	EACH_VM(v) {
+	EACH_VM(v)
 		v->destroyed |= !any_node_has(v, true, NULL);
-		EACH_INSTANCE(i, v)
-			i->rolled_back |= i->node == rolled_back;
-	}
 }
 
-/* Only a peer that has the later writes can show a rollback: remus-disks(7). */
-static bool hears_of_all_writes(const struct instance *i)
-{
-	const struct instance *peer = i->d.peer;
+/* ---- what a node could know before it boots ---- */
 
-	return hears_peer(i) && images_are_usable(peer) && has_all_writes(peer);
+static uint64_t last_write(const struct instance *i)
+{
+	uint64_t region[REGIONS], last = 0;
+
+	images_read(i, region);
+	for (size_t k = 0; k < REGIONS; k++)
+		last = max_u64(last, region[k]);
+	return last;
 }
 
 /* The nodes' record of each other lags by one exchange, which the model has each second.  A guest
  * writes once in a tick. */
-static bool lacks_only_last_writes(const struct instance *i)
+static bool is_visibly_older(const struct instance *i, const struct instance *than)
 {
-	uint64_t region[REGIONS], has = 0, last = 0;
-
-	images_read(i, region);
-	for (size_t k = 0; k < REGIONS; k++) {
-		has = max_u64(has, region[k]);
-		last = max_u64(last, i->vm->region[k]);
-	}
-	return last - has <= 2 * SECOND / TICK_MS;
+	return images_are_usable(than) && last_write(than) > last_write(i) + 2 * SECOND / TICK_MS;
 }
 
-/* A witness that was rolled back may form a majority with one that has missed the same changes. */
-static bool rollback_is_unseen(const struct instance *booting)
+/* Its remusd could answer. */
+static bool reaches(const struct instance *i, const struct instance *other)
 {
-	if (booting->rolled_back)
-		return !hears_of_all_writes(booting) || lacks_only_last_writes(booting);
-	EACH_INSTANCE(i, booting->vm)
-		if (i->node->up && has_all_writes(i))
-			return false;
-	return world.witness_rolled_back && images_are_usable(booting);
+	return connects(RING, i->node, other->node) &&
+	       connects(REPLICATION, i->node, other->node) && drives_work(other->node) &&
+	       !other->node->leaving;
+}
+
+static struct ticket clusters_ticket(const struct instance *i)
+{
+	const char *text = i->node->part->configuration.ticket[i->vm - world.vm];
+	char *state, holder[2] = "", backup[2] = "";
+	const uint64_t generation = strtoull(text, &state, 10);
+
+	if (sscanf(state, " alone(%1s", holder) == 1)
+		return ticket_make(generation, TICKET_ALONE, holder, "");
+	if (sscanf(state, " protected(%1s,%1s", holder, backup) == 2)
+		return ticket_make(generation, TICKET_PROTECTED, holder, backup);
+	return ticket_make(generation, TICKET_NONE, "", "");
+}
+
+static struct ticket newest_in_reach(const struct instance *i)
+{
+	struct ticket newest = clusters_ticket(i);
+
+	EACH_INSTANCE(other, i->vm)
+		if (reaches(i, other) && ticket_cmp(&other->ticket, &newest) > 0)
+			newest = other->ticket;
+	for (const struct node *n = world.node; n < world.node + world.hosts; n++) {
+		const struct ticket *t = witness_ticket_for(i, n);
+
+		if (t != nullptr && ticket_cmp(t, &newest) > 0)
+			newest = *t;
+	}
+	return newest;
+}
+
+/*
+ * A ticket is decided before its holder stores it, and a holder may die before its guest writes.  So a
+ * holder that is one move behind, or has no newer disks than its backup, need not have been rolled back.
+ */
+static bool could_know_of_loss(const struct instance *i)
+{
+	const struct ticket newest = newest_in_reach(i);
+	const struct instance *holder;
+
+	EACH_INSTANCE(other, i->vm)
+		if (reaches(i, other) && is_visibly_older(i, other))
+			return true;
+	if (newest.state == TICKET_NONE)
+		return false;
+	if (is(newest.holder, i->node->name) || is(newest.backup, i->node->name))
+		return newest.generation > i->ticket.generation + 1;
+	holder = instance_of(i->vm->name, node_named(newest.holder));
+	return !reaches(i, holder) || !images_are_usable(holder) || is_visibly_older(holder, i);
+}
+
+/* A boot replaces those tickets, so the last look is before its beginning. */
+static void watch_evidence(struct sim_vm *v)
+{
+	EACH_INSTANCE(i, v)
+		if (world.rolled_back && i->d.pid != 0 && !runs(i) && !i->d.asks &&
+		    !is(i->running, "promote"))
+			i->loss_shows = could_know_of_loss(i);
 }
 
 /* Reinstalled hosts alone, with a cluster that was configured anew, cannot tell this from a first boot. */
@@ -119,16 +169,12 @@ static bool nobody_remembers(struct sim_vm *v)
 	return true;
 }
 
-/* A rollback of the only host with all writes takes the evidence along.  A reinstallation does not:
- * the other nodes see a host without state. */
-static bool loss_is_unseen(const struct instance *booting)
+static bool rollback_is_unseen(const struct instance *booting)
 {
-	EACH_INSTANCE(i, booting->vm)
-		if (i->rolled_back)
-			return images_are_usable(booting) ||
-			       !any_node_has(booting->vm, false, nullptr);
-	return false;
+	return world.rolled_back && !booting->loss_shows && images_are_usable(booting);
 }
+
+/* ---- guests ---- */
 
 /* The disks that a guest uses are the truth from here on. */
 static void judge_disks(struct instance *i, const char *verb)
@@ -139,7 +185,7 @@ static void judge_disks(struct instance *i, const char *verb)
 		return;
 	if (v->may_lose_writes)
 		counts->ordered_loss++;
-	else if (v->destroyed && loss_is_unseen(i))
+	else if (!runs(i) && v->destroyed && rollback_is_unseen(i))
 		counts->destroyed++;
 	else if (!runs(i) && (rollback_is_unseen(i) || nobody_remembers(v)))
 		counts->unseen_rollback++;
@@ -162,6 +208,7 @@ void oracle_boots(struct instance *i)
 				i->node->name, other->node->name);
 	}
 	judge_disks(i, "boots");
+	i->has_foreign_data = false;
 	i->d.copy.seen = ++i->vm->seen;
 }
 
@@ -180,11 +227,8 @@ void oracle_sees(struct instance *i, struct instance *backup)
 			v->name, backup->node->name);
 	i->d.copy.seen = v->region[region] = ++v->seen;
 	images_write(i, backup, region, v->seen);
-	i->rolled_back = false;
-	if (backup != NULL) {
+	if (backup != NULL)
 		backup->d.copy.seen = v->seen;
-		backup->rolled_back = false;
-	}
 	v->lives = true;
 	v->may_lose_writes = v->destroyed = false;
 	v->served_ms = world.now_ms;
@@ -373,6 +417,7 @@ void oracle_tick(void)
 	EACH_VM(v) {
 		watch_stops(v);
 		watch_ticket(v);
+		watch_evidence(v);
 		watch_service(v);
 		watch_lone_guest(v);
 	}

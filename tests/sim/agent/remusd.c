@@ -187,6 +187,8 @@ static void connect_to_peer(struct instance *p)
 	if (!reaches(p) || b->d.pid == 0 || is_hung(b) || b->d.peer != p || p->d.moving ||
 	    world.now_ms < p->d.retry_ms)
 		return;
+	if (ticket_vm_id(&b->ticket) != ticket_vm_id(&p->ticket) && b->ticket.generation != 0)
+		return; /* as judge_roles() in handshake.c */
 	if (newer > 0 && (runs(b) || b->ticket.state != TICKET_NONE || !is_alone(p)))
 		remusd_step_down(p, "superseded");
 	else if (newer < 0 && runs(b))

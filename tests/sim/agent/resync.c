@@ -26,7 +26,7 @@ static struct link_plan plan(struct instance *primary, struct instance *backup, 
 				.its_epoch = backing_epoch(b->backing),
 				.its_id = b->pair.id,
 				.its_offered = b->pair.offered,
-				.its_progress = backing_progress(b->backing) };
+				.its_progress = images_summarize(b)->progress };
 
 	if (!pair_matches(&p->pair, f.its_id, f.its_offered)) {
 		f.first = 0;
@@ -52,6 +52,18 @@ static void share_lineage(struct images *p, struct images *b)
 	images_changed(b);
 }
 
+/* As store_undo_begin(). */
+static void keep_older(struct images *s)
+{
+	struct disk_files *f = &s->files;
+
+	if (!s->pair.whole || f->summary.content == 0 || f->summary.condition != DISKS_KNOWN)
+		return;
+	f->older = *images_summarize(s);
+	memcpy(f->older_region, f->region, sizeof(f->region));
+	f->has_older = true;
+}
+
 static void offer(struct images *p, struct images *b, bool all)
 {
 	uint64_t id = draw(0, INT64_MAX) | 1, offset, bytes;
@@ -63,9 +75,11 @@ static void offer(struct images *p, struct images *b, bool all)
 	store_did(pairing_offer(&p->pair, b->pair.id, id), "offer a resync");
 	for (uint64_t at = 0; todo_next(p->todo, at, &offset, &bytes); at = offset + bytes)
 		changes_mark(backing_changes(b->backing, 0), offset, bytes);
+	keep_older(b);
 	share_lineage(p, b);
 	store_did(pairing_adopt(b->backing, &b->pair, id), "accept a resync");
 	b->files.summary.torn = !b->pair.whole;
+	b->files.has_older &= !b->pair.whole;
 	rc = pairing_handed(p->backing, &p->pair, id);
 	store_did(rc, "hand its marks over");
 	if (rc == 1)
@@ -104,6 +118,10 @@ enum resync resync_begin(struct instance *primary, bool through, bool resumes)
 	how = plan(primary, backup, through, resumes);
 	if (!how.direct)
 		return RESYNC_NEEDLESS;
+	if (backup->has_foreign_data && images_are_usable(backup))
+		violate("overwritten: %s had foreign data in the place of %s", backup->node->name,
+			backup->vm->name);
+	backup->has_foreign_data = false;
 	offer(p, b, how.all);
 	counts->resyncs++;
 	counts->partial_resyncs += todo_bytes(p->todo) < DISK_BYTES;
@@ -155,6 +173,7 @@ void resync_finish(struct instance *primary)
 	store_did(backing_restart(p->backing, epoch), "begin its epochs");
 	store_did(pairing_taken(b->backing, &b->pair, epoch), "end a resync");
 	b->files.summary.torn = !b->pair.whole;
+	b->files.has_older = false;
 	store_did(pairing_acknowledged(p->backing, &p->pair), "note the end of a resync");
 	hand_on_formers(backing_formers(p->backing), backing_formers(b->backing));
 }

@@ -105,6 +105,10 @@ static const struct {
 	[BOOTS_UNMET] = { "boots-unmet", WITHOUT_WITNESSES, .troubles = "fence-race" },
 	/* Any disks boot if the peer's are blank, whatever the ticket says. */
 	[OUTDOES_BLANK] = { "outdoes-blank", ANY_CLUSTER, .troubles = "forgetting" },
+	/* The first sync of a VM overwrites any disks that no guest has run on. */
+	[CLAIMS_UNASKED] = { "claims-unasked", ANY_CLUSTER, .troubles = "renewal" },
+	/* In the model: `remove` leaves no mark, so the next VM of that name has the same ID. */
+	[NO_VM_ID] = { "no-vm-id", ANY_CLUSTER, .troubles = "renewal" },
 };
 
 const char *const *rule_names(void)
@@ -241,6 +245,15 @@ WRAP(bool, progress_proves, const struct disk_progress *theirs, const struct dis
 WRAP(bool, progress_is_behind, const struct disk_progress *a, const struct disk_progress *b)
 {
 	return broken != NO_PROGRESS && __real_progress_is_behind(a, b);
+}
+
+WRAP(enum overwrite, disks_may_overwrite, const struct disk_summary *source,
+     const struct disk_summary *target)
+{
+	if (broken == CLAIMS_UNASKED && source->condition == DISKS_KNOWN && source->content != 0 &&
+	    (source->lineage.flags & LINEAGE_PAIRED) == 0 && target->condition == DISKS_NEW)
+		return OVERWRITE_YES;
+	return __real_disks_may_overwrite(source, target);
 }
 
 /* ---- remusd ---- */

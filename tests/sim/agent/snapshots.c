@@ -74,11 +74,12 @@ void snapshot_restore(struct node *n)
 	EACH_VM(v) {
 		instance_of(v->name, n)->ticket = s->ticket[v - world.vm];
 		images_restore(instance_of(v->name, n), s->disk[v - world.vm]);
+		instance_of(v->name, n)->has_foreign_data = false;
 	}
 }
 
 /* The configuration files are put back.  Any other node's CIB replaces the one that it gets. */
-void host_reinstall(struct node *n, bool keeps_images)
+void host_reinstall(struct node *n, enum new_images images)
 {
 	memset(witness_files(n), 0, VMS_MAX * sizeof(struct ticket_acceptor));
 	if (!is_node(n))
@@ -86,6 +87,7 @@ void host_reinstall(struct node *n, bool keeps_images)
 	cib_copy(&n->on_disk, &first_cib);
 	EACH_VM(v) {
 		instance_of(v->name, n)->ticket = (struct ticket){ 0 };
-		images_lose_state(instance_of(v->name, n), keeps_images);
+		images_lose_state(instance_of(v->name, n), images);
+		instance_of(v->name, n)->has_foreign_data = images == IMAGES_FOREIGN;
 	}
 }

@@ -242,6 +242,15 @@ bool witnesses_grant_alone(const struct instance *i)
 	       is(latest->stored.value.holder, i->node->name);
 }
 
+const struct ticket *witness_ticket_for(const struct instance *i, const struct node *host)
+{
+	struct host *h = &hosts[host - world.node];
+
+	if (h->witness == nullptr || !reaches(i->node, host))
+		return nullptr;
+	return &stored(h, i->vm->name)->stored.value;
+}
+
 json_t *witness_evidence_for(const struct node *asker, const struct node *host)
 {
 	const struct witness *w = hosts[host - world.node].witness;
