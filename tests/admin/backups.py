@@ -196,7 +196,8 @@ def restore(w):
             words += ["--map", f"{saved.names[path]}={places.get(path, ['none'])[0]}"]
     elif saved.kind == "stream" and w.rng.random() < 0.5:
         words, options = ["-"], {"stdin": saved.file.open("rb")}
-    for away in (h.name for h in w.hosts if not h.pid and w.rng.random() < 0.7):
+    for away in (h.name for h in w.hosts if not h.pid and h is not w.last
+                 and w.rng.random() < 0.7):
         words += ["--without", away]
     if how == "dry":
         w.type(host, "restore", *words, "--dry-run", **options)

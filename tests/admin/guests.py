@@ -1,13 +1,24 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Commands that start, stop, move and change the VM, and the failures of its hosts."""
+import json
 import os
 import re
+import shutil
 from subprocess import DEVNULL
 
+import backups
 from model import Disk, paths_in
 from nodes import VM, Violation, wait_for
 
 FILES = (".conf", ".conf.next")
+CIB = """<cib validate-with="pacemaker-3.0" admin_epoch="0" epoch="1" num_updates="0">
+<configuration><crm_config><cluster_property_set id="remus">
+<nvpair id="t" name="remus-{vm}-ticket" value="{ticket}"/></cluster_property_set></crm_config>
+<nodes>{nodes}</nodes><resources><clone id="{vm}-clone">
+<primitive id="{vm}" class="ocf" provider="remus" type="vm"><instance_attributes id="i">
+<nvpair id="c" name="config" value="/etc/remus/{vm}.conf"/></instance_attributes></primitive>
+</clone></resources><constraints/></configuration><status/></cib>
+"""
 
 
 def spare_foreign_data(w):
@@ -127,6 +138,16 @@ def move(w):
         w.last = w.primary
 
 
+def lose_host(w, takes_over):
+    if takes_over:
+        w.primary, w.backup = w.backup, w.primary
+    w.last, w.is_protected = w.primary, False
+    w.backup.power_off()
+    w.note(f"{w.backup.name} has failed")
+    wait_for(lambda: w.type(w.primary, "activate" if takes_over else "alone", "--peer-is-dead"),
+             "the guest does not go on")
+
+
 def fail(w):
     """A host fails, or returns."""
     if w.primary and not w.is_protected:
@@ -136,14 +157,35 @@ def fail(w):
         w.backup.start_remusd(pair_of(w, w.primary, w.backup))
         protect(w)
     elif w.primary:
-        takes_over = w.rng.random() < 0.6
-        if takes_over:
-            w.primary, w.backup = w.backup, w.primary
-        w.last, w.is_protected = w.primary, False
-        w.backup.power_off()
-        w.note(f"{w.backup.name} has failed")
-        wait_for(lambda: w.type(w.primary, "activate" if takes_over else "alone", "--peer-is-dead"),
-                 "the guest does not go on")
+        lose_host(w, takes_over=w.rng.random() < 0.6)
+
+
+def save_cib(w):
+    """With the ticket of the protected guest.  Pacemaker's tools take it for the cluster's."""
+    own = json.loads((w.primary.etc.parent / "lib" / f"{VM}.ticket").read_text())
+    ticket = f"{own['generation']} protected({w.primary.name},{w.backup.name})"
+    nodes = "".join(f'<node id="{i + 1}" uname="{h.name}"/>' for i, h in enumerate(w.hosts))
+    file = w.lab.dir / "cib.xml"
+    file.write_text(CIB.format(vm=VM, ticket=ticket, nodes=nodes))
+    return file
+
+
+def blackout(w):
+    """The pair fails, one host after the other.  The first returns, with a CIB from before."""
+    if not w.is_protected or not w.is_whole():
+        return
+    cib = save_cib(w) if shutil.which("cibadmin") else None
+    lose_host(w, takes_over=w.rng.random() < 0.7)
+    w.guest_writes()
+    w.primary.power_off()
+    w.backup.power_on()
+    w.note(f"{w.primary.name} has failed, and {w.backup.name} is back")
+    w.primary = w.backup = None
+    w.since_stop, w.cib = [dict(w.disks)], cib
+    for command in w.rng.choices((backups.snapshot, backups.restore, source), (1, 3, 1), k=3):
+        command(w)
+    w.cib = None
+    start(w)
 
 
 def rot(w):

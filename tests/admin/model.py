@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What the VM's disks must hold, and the checks after each command."""
 import collections
+import os
 import re
 import subprocess
 import time
@@ -46,6 +47,7 @@ class World:
         self.hosts = lab.hosts[:3 if self.has_spare else 2]
         self.disks = {}  # by path; also those that the VM no longer has
         self.saved = []
+        self.cib = None  # a file, in place of a cluster that answers
         self.printed = None  # by the last command, if that was asked for
         self.arbiter = self.found_witnesses() if rng.random() < 0.3 else []
         self.create()
@@ -135,6 +137,8 @@ class World:
         """
         before = self.still_files()
         how = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL} | how
+        if self.cib:
+            how["env"] = os.environ | {"CIB_file": str(self.cib)}
         command = host.spawn("remusctl", verb, VM, *words, stderr=subprocess.PIPE, text=True, **how)
         wait_for(lambda: not meanwhile or command.poll() is not None or meanwhile(),
                  f"{verb} hangs")
@@ -151,10 +155,10 @@ class World:
             raise Violation(f"{verb} fails without a cause", said)
         after = self.still_files()
         allowed = tuple(map(str, changes)) if is_done or may_install else ()
-        for file in before.keys() | after.keys():
-            if before.get(file) != after.get(file) and not str(file).endswith(allowed):
-                raise Violation(f"{verb} changes what it does not name" if is_done else
-                                f"{verb} fails, and changes something", str(file))
+        if changed := [str(f) for f in before.keys() | after.keys()
+                       if before.get(f) != after.get(f) and not str(f).endswith(allowed)]:
+            raise Violation(f"{verb} changes what it does not name" if is_done else
+                            f"{verb} fails, and changes something", " ".join(sorted(changed)))
         return is_done
 
     # ---- checks ----

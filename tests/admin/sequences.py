@@ -30,6 +30,7 @@ COMMANDS = {
     guests.stop: (0, 2.5, 3),
     guests.start: (2.5, 0.3, 0.3),
     guests.fail: (0, 1, 1),
+    guests.blackout: (0, 1, 0.5),
     guests.rot: (0, 1.5, 1),
     guests.renew: (1.5, 0, 0),
 }
