@@ -51,6 +51,17 @@ static bool note_damaged(struct store *s, unsigned int disk, uint64_t at)
 	return is_news;
 }
 
+/* On a backup only a waiting QEMU reads, and the primary repairs. */
+static bool has_guest(struct store *s)
+{
+	bool has;
+
+	pthread_rwlock_rdlock(&s->epochs.lock);
+	has = s->epochs.mode != STORE_BACKUP;
+	pthread_rwlock_unlock(&s->epochs.lock);
+	return has;
+}
+
 /* Without the backup's data the guest gets the drive's, as it would without us: most of the unit is
  * intact, and an error would cost it all. */
 int verify_read_for_guest(struct store *s, unsigned int disk, uint64_t offset, void *buf,
@@ -69,7 +80,7 @@ int verify_read_for_guest(struct store *s, unsigned int disk, uint64_t offset, v
 		if (rc == 0)
 			continue;
 		is_news = note_damaged(s, disk, at);
-		if (!verify_read_backup(s, disk, at, to, n) && is_news)
+		if (!verify_read_backup(s, disk, at, to, n) && is_news && has_guest(s))
 			verify_note_damage(s, disk, at);
 	}
 	return 0;

@@ -308,13 +308,13 @@ static bool has(const struct node *n, uint64_t at, const char *text)
 {
 	char got[64];
 
-	assert_int_equal(store_read(n->store, 0, at, got, strlen(text)), 0);
+	assert_int_equal(store_read_at(n->store, STORE_NEWEST, 0, at, got, strlen(text)), 0);
 	return memcmp(got, text, strlen(text)) == 0;
 }
 
 static void read_start(const struct node *n, unsigned int disk, uint8_t *buf)
 {
-	assert_int_equal(store_read(n->store, disk, 0, buf, disk_bytes[1]), 0);
+	assert_int_equal(store_read_at(n->store, STORE_NEWEST, disk, 0, buf, disk_bytes[1]), 0);
 }
 
 static bool disks_are_equal(void)
