@@ -27,7 +27,8 @@ struct counts {
 	 * host_shutdown    An administrator shuts down the host of the last copy.
 	 * ordered_loss     The command that the status names loses writes, or ends a copy that is
 	 *                  preserved on a node without an instance.
-	 * no_disks         Each node that is up has blank disks, or a part of its first copy.
+	 * no_disks         Each node that is up has blank disks, or only a part of the first copy since its
+	 *                  installation.
 	 * no_quorum        A host has lost its past, and Pacemaker starts no instance for lack of quorum.
 	 * one_action       With batch-limit=1, failing fencing leaves no turn for a promotion or a new
 	 *                  backup.  Without witnesses, starts on a hung state directory take all turns.
