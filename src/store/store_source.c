@@ -5,7 +5,6 @@
 
 #include "pairing.h"
 #include "store_priv.h"
-#include "store_resize.h"
 #include "store_undo.h"
 #include "util.h"
 #include "verify.h"
@@ -310,9 +309,6 @@ int store_name_source(struct store *s, uint64_t peer_changed_ms)
 		rc = -EUCLEAN;
 	if (rc >= 0) /* the order holds, whatever they say */
 		rc = hashes_void(store_hashes(s));
-	for (unsigned int i = 0; rc == 0 && came_back && i < s->config.disks; i++)
-		if (s->disk[i].bytes < s->sizes.capacity[i])
-			rc = store_resize_take(s, i, s->sizes.capacity[i], s->sizes.capacity[i]);
 	if (rc == 0)
 		rc = accept_disks(s, true, naming_time(s, peer_changed_ms));
 	if (rc == 0 && came_back)
@@ -329,15 +325,13 @@ static uint32_t torn_disks(const struct store *s)
 	return pair_is_restoring(&s->disks.pair) ? (uint32_t)s->disks.pair.offered : UINT32_MAX;
 }
 
+/* The disk keeps the size that the other nodes' have, also on a new volume. */
 int store_restore_make_room(struct store *s, unsigned int disk, uint64_t bytes)
 {
-	const uint64_t capacity = s->sizes.capacity[disk];
+	const uint64_t capacity = s->sizes.capacity[disk], had = store_sizes_noted(s, disk);
+	const uint64_t needs = max_u64(had, (bytes + DISK_SECTOR - 1) / DISK_SECTOR * DISK_SECTOR);
 
-	if (bytes <= store_sizes_served(s, disk, capacity))
-		return 0;
-	return store_sizes_note(s, disk, capacity,
-				min_u64(capacity,
-					(bytes + DISK_SECTOR - 1) / DISK_SECTOR * DISK_SECTOR));
+	return had == 0 ? 0 : store_sizes_note(s, disk, max_u64(capacity, needs), needs);
 }
 
 int store_restore_begin(struct store *s, uint32_t disks)

@@ -7,6 +7,7 @@
 
 #include "copy_manners.h"
 #include "store_priv.h"
+#include "store_resize.h"
 
 /* ---- what others see ---- */
 
@@ -232,6 +233,20 @@ int store_undo_restore(struct store *s)
 	return rc;
 }
 
+/* `disks` is held. */
+static int serve_whole_volumes(struct store *s)
+{
+	int rc = 0;
+
+	pthread_rwlock_wrlock(&s->epochs.lock);
+	store_end_link(s);
+	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
+		if (s->disk[i].bytes < s->sizes.capacity[i])
+			rc = store_resize_take(s, i, s->sizes.capacity[i], s->sizes.capacity[i]);
+	pthread_rwlock_unlock(&s->epochs.lock);
+	return rc;
+}
+
 int store_undo_restore_foreign(struct store *s)
 {
 	bool comes_back;
@@ -241,6 +256,8 @@ int store_undo_restore_foreign(struct store *s)
 	comes_back = can_come_back(s, false);
 	if (comes_back)
 		rc = store_forget_pairs(s);
+	if (comes_back && rc == 0)
+		rc = serve_whole_volumes(s);
 	if (comes_back && rc == 0)
 		rc = write_back(s);
 	pthread_mutex_unlock(&s->disks.lock);

@@ -294,9 +294,9 @@ void node_close(struct node *n)
 
 /* ---- store_sizes.c and store_resize.c: all disks have one size ---- */
 
-uint64_t store_sizes_served(struct store *, unsigned int, uint64_t capacity)
+uint64_t store_sizes_noted(struct store *, unsigned int)
 {
-	return capacity;
+	return DISK_BYTES;
 }
 
 int store_sizes_note(struct store *, unsigned int, uint64_t, uint64_t)

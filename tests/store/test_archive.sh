@@ -125,7 +125,9 @@ rm -r "$night/2"
 mv "$night/away" "$night/2"
 printf X | dd of="$night/3/vm1.disk0" bs=1 seek=100000 conv=notrunc status=none
 refuses "3/vm1.disk0: it has changed" a restore "$night/4"
-truncate -s -512 "$night/3/vm1.disk0" # an increment does not read the chain's data
+refuses "3/vm1.disk0: it has changed" a snapshot "$night/8" --since "$night/7"
+truncate -s -512 "$night/3/vm1.disk0"
+touch "$night/3/archive.json" # so an increment does not read the data
 refuses "3/vm1.disk0: it has changed" a snapshot "$night/8" --since "$night/7"
 gives 1 "an archive of the VM vm1, not of vm2" admin a restore vm2 "$night/2"
 is_as_in 7

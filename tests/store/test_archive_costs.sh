@@ -135,6 +135,7 @@ guest "write -P 9 1M 4k"
 settled
 mv mon/vm1.disk0 kept
 truncate -r kept mon/vm1.disk0
+touch -r kept mon/vm1.disk0
 run a snapshot wed --since tue
 mv kept mon/vm1.disk0
 (($(kb wed) < 300)) || fail "$step: $(kb wed) kB"

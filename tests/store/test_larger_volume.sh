@@ -47,6 +47,7 @@ unequal_pair() {
 
 begin "the backup saves and takes over the guest's disk, without its former user's data"
 unequal_pair
+has b 0 36M || fail "$step: the rest of the volume has them"
 writes a 1
 eventually "b has the write" has b 1
 saves b 32
@@ -89,16 +90,28 @@ run b restore "$dir/large" --without a
 runs_on b
 sees b 44
 
-begin "both volumes are extended, the backup's first"
-extend a 64M
-crash a
-goes_alone b
-up a
-protects b
-extend b 64M
+begin "the larger volume is extended, and the disk stays"
 halts b
-runs_on a
-sees a 64
+extend b 56M
+runs_on b
+sees b 44
+
+begin "a repair in place leaves the size too"
+halts b
+qemu-io -f raw -c "write -q -P 6 0 4k" "$dir/b/disk"
+idle a b
+refuses "known to be the right ones" b start --peer-is-dead
+run b source --without a
+runs_on b
+sees b 44
+
+begin "a restore onto a new volume leaves it"
+halts b
+truncate -s 64M "$dir/new.drive"
+volume b "$dir/new.drive"
+run b restore "$dir/saved" --without a
+runs_on b
+sees b 44
 
 begin "another program fills the larger volume"
 unequal_pair

@@ -43,6 +43,19 @@ run a protect
 eventually "a's disk is repaired" is_good
 reads a 25064k 4k || fail "$step: the damage has spread"
 
+begin "an enlarged disk gets its hashes again at once"
+hashed_pair
+eventually "the first verification is logged" grep -q "verification completed" "$dir/a.log"
+: >"$dir/a.log"
+for n in a b; do
+	truncate -s 40M "$dir/$n.drive"
+	losetup -c "$dir/$n/disk"
+done
+tell_store a "resize 0 $((40 << 20))"
+eventually "a verification ends" grep -qa "verification completed" "$dir/a.log"
+rots a 25064
+reads a 25064k 4k || fail "$step: the guest reads the damage"
+
 begin "a VM that is off is not saved with the damage"
 hashed_pair
 run a demote --end
@@ -50,9 +63,17 @@ down a b
 serve b
 run a snapshot "$dir/saved"
 rots a 25064
-refuses "damaged .* at byte 25624576.*other node" a snapshot "$dir/damaged"
+refuses "has changed at byte 25624576.*its backup" a snapshot "$dir/damaged"
 [ ! -e "$dir/damaged" ] || fail "$step: the file is there"
 run a snapshot "$dir/damaged" --stale
+
+begin "another program may have written to that volume, so it boots only on an order"
+idle a b
+refuses "known to be the right ones" a start --peer-is-dead
+run b source --without a
+boots b
+protects b
+is_good && reads b 25064k 4k || fail "$step: the damage has stayed"
 
 begin "hashes that cannot be read raise an alert, and stop no read"
 hashed_pair

@@ -328,18 +328,44 @@ int archive_step_back(const json_t *newer, json_t **older, char dir[PATH_MAX], c
 	return rc;
 }
 
-static int open_chain(json_t **index, const char *dir, const char *vm, const char *only, char *err,
-		      size_t err_bytes)
+static int64_t mtime_ns(const struct stat *st)
+{
+	return st->st_mtim.tv_sec * 1'000'000'000 + st->st_mtim.tv_nsec;
+}
+
+/* The index is written last. */
+static bool has_later_file(const json_t *index, const char *dir)
+{
+	const json_t *files = json_object_get(index, "files");
+	struct stat of_index, of_file;
+	char path[PATH_MAX];
+
+	if (stat(archive_path(path, dir, ARCHIVE_INDEX), &of_index) < 0)
+		return true;
+	for (size_t i = 0; i < json_array_size(files); i++)
+		if (stat(archive_path(path, dir, show_str(json_array_get(files, i), "name")),
+			 &of_file) == 0 &&
+		    mtime_ns(&of_file) > mtime_ns(&of_index))
+			return true;
+	return false;
+}
+
+/* `reads_changed`: whatever `only` says, an archive is read if it was written to after its end. */
+static int open_chain(json_t **index, const char *dir, const char *vm, const char *only,
+		      bool reads_changed, char *err, size_t err_bytes)
 {
 	int links = 1, rc = archive_read_index(index, dir, vm, err, err_bytes);
 	json_t *at = json_incref(*index);
 	char where[PATH_MAX];
 
 	snprintf(where, sizeof(where), "%s", dir);
-	while (rc == 0 && (rc = check_archive(at, where, only, err, err_bytes)) == 0 &&
-	       json_object_get(at, "since") != NULL) {
+	while (rc == 0) {
+		const bool reads = reads_changed && has_later_file(at, where);
 		json_t *older = NULL;
 
+		rc = check_archive(at, where, reads ? "" : only, err, err_bytes);
+		if (rc != 0 || json_object_get(at, "since") == NULL)
+			break;
 		rc = ++links > ARCHIVE_CHAIN_MAX ?
 			     set_err(err, err_bytes, -ELOOP,
 				     "%s has more than %d archives before it", dir,
@@ -357,7 +383,7 @@ static int open_chain(json_t **index, const char *dir, const char *vm, const cha
 int archive_open(json_t **index, const char *dir, const char *vm, const char *only, char *err,
 		 size_t err_bytes)
 {
-	const int rc = open_chain(index, dir, vm, only, err, err_bytes);
+	const int rc = open_chain(index, dir, vm, only, only == NULL, err, err_bytes);
 
 	return rc == 0 && only == NULL ? check_hashes(*index, dir, err, err_bytes) : rc;
 }
@@ -365,7 +391,7 @@ int archive_open(json_t **index, const char *dir, const char *vm, const char *on
 int archive_check_present(const char *dir, const char *vm, char *err, size_t err_bytes)
 {
 	json_t *index = NULL;
-	const int rc = open_chain(&index, dir, vm, NULL, err, err_bytes);
+	const int rc = open_chain(&index, dir, vm, NULL, false, err, err_bytes);
 
 	json_decref(index);
 	return rc;

@@ -70,11 +70,12 @@ static int check_hashes(const struct source *s, struct store *store, const struc
 	}
 	job_step_end();
 	if (rc == -EBADMSG)
-		return set_err(err, err_bytes, rc,
-			       "this node's drive has damaged %s at byte %" PRIu64
-			       ": take the snapshot on the "
-			       "other node, or add --stale to take it as it is",
-			       path, at);
+		return set_err(
+			err, err_bytes, rc,
+			"%s on %s has changed at byte %" PRIu64
+			" since the guest wrote it: check that drive; "
+			"on the node that was its backup, --stale saves that node's own disks",
+			path, s->cfg->listed[node_self(s->cfg)].name, at);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
 	return at < bytes ? set_err(err, err_bytes, -EBUSY, STARTED_MEANWHILE) : 0;

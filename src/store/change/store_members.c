@@ -116,7 +116,7 @@ static int join(struct store *s, const struct new_disk *d, char *err, size_t err
 		return rc;
 	rc = disk_file_measure(&found);
 	s->sizes.capacity[d->number] = found.bytes;
-	found.bytes = store_sizes_served(s, d->number, found.bytes);
+	found.bytes = store_sizes_served(s, d->number, found.device);
 	if (rc == 0 && found.bytes / s->region_bytes > STORE_REGIONS_MAX)
 		rc = -EFBIG;
 	if (rc == 0)

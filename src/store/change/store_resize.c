@@ -170,12 +170,18 @@ static int serve_size(const struct growth *g, uint64_t capacity, uint64_t bytes)
 	return rc;
 }
 
+static bool is_served_whole(const struct store *s, unsigned int disk)
+{
+	return s->config.shared || !s->disk[disk].device;
+}
+
 /* `bytes`: as measure() found it.  A backup that serves too much already gets the size at its next start. */
 static int grow(struct growth *g, uint64_t bytes)
 {
 	struct store *s = g->store;
 	struct disk_file *f = &s->disk[g->disk];
-	const uint64_t served = f->bytes, wanted = s->config.shared ? max_u64(bytes, g->to) : g->to;
+	const uint64_t served = f->bytes;
+	const uint64_t wanted = is_served_whole(s, g->disk) ? max_u64(bytes, g->to) : g->to;
 	int rc = bytes < g->to ? extend_file(g) : 0;
 
 	bytes = max_u64(bytes, g->to);
@@ -226,7 +232,7 @@ int store_resize(struct store *s, unsigned int disk, uint64_t bytes, char *err, 
 	pthread_mutex_lock(&s->changing.lock);
 	rc = check(&g, &found);
 	if (rc == 0)
-		least = s->config.shared ? found : s->disk[disk].bytes;
+		least = is_served_whole(s, disk) ? found : s->disk[disk].bytes;
 	if (rc == 0 && least > bytes)
 		rc = set_err(err, err_bytes, -EINVAL,
 			     "%s has %" PRIu64 " bytes already, and cannot shrink: name at least "

@@ -20,8 +20,8 @@
  * NBD connection that is opened afterwards sees it.  It may be repeated.  0, or -errno with a line. */
 int store_resize(struct store *s, unsigned int disk, uint64_t bytes, char *err, size_t err_bytes);
 
-/* The store serves so many bytes from now on, of a volume with this capacity.  store_lock_all() is
- * held, and neither a snapshot nor a copy is under way.  0 or -errno. */
+/* The store serves so many bytes from now on, of a volume with this capacity.  `disks` is held, and
+ * `epochs` for writing, and neither a snapshot nor a copy is under way.  0 or -errno. */
 [[nodiscard]] int store_resize_take(struct store *s, unsigned int disk, uint64_t capacity,
 				    uint64_t bytes);
 

@@ -6,41 +6,50 @@
 #include <xxhash.h>
 
 #include "store_priv.h"
+#include "util.h"
 
 static_assert(HELD_DISKS_MAX * sizeof(struct size_note) == DISK_SECTOR);
 
-static struct size_note note_of(unsigned int disk, uint64_t capacity, uint64_t bytes)
-{
-	const uint64_t both[] = { htole64(bytes), htole64(capacity) };
+constexpr uint64_t IS_PART = 1;
 
-	if (bytes == 0)
+static struct size_note note_of(unsigned int disk, uint64_t number)
+{
+	const uint64_t stored = htole64(number);
+
+	if (number == 0)
 		return (struct size_note){};
-	return (struct size_note){ both[0],
-				   htole64(XXH3_64bits_withSeed(both, sizeof(both), disk)) };
+	return (struct size_note){ stored,
+				   htole64(XXH3_64bits_withSeed(&stored, sizeof(stored), disk)) };
 }
 
-static struct size_note noted(struct store *s, unsigned int disk)
+/* 0: there is no note, or a damaged one. */
+static uint64_t noted(struct store *s, unsigned int disk)
 {
 	struct size_note n;
 
 	pthread_mutex_lock(&s->sizes.lock);
 	n = s->sizes.note[disk];
 	pthread_mutex_unlock(&s->sizes.lock);
-	return n;
+	return n.sum == note_of(disk, le64toh(n.number)).sum ? le64toh(n.number) : 0;
 }
 
-uint64_t store_sizes_served(struct store *s, unsigned int disk, uint64_t capacity)
+uint64_t store_sizes_noted(struct store *s, unsigned int disk)
 {
-	const struct size_note n = noted(s, disk);
-	const uint64_t bytes = le64toh(n.bytes);
+	return noted(s, disk) & ~IS_PART;
+}
 
-	return bytes != 0 && n.sum == note_of(disk, capacity, bytes).sum ? bytes : capacity;
+uint64_t store_sizes_served(struct store *s, unsigned int disk, bool is_device)
+{
+	const uint64_t capacity = s->sizes.capacity[disk];
+	const uint64_t n = noted(s, disk);
+
+	return is_device && (n & IS_PART) != 0 ? min_u64(n & ~IS_PART, capacity) : capacity;
 }
 
 int store_sizes_note(struct store *s, unsigned int disk, uint64_t capacity, uint64_t bytes)
 {
 	const struct store_file f = { &disk_file_ops, &s->sizes.file };
-	const struct size_note n = note_of(disk, capacity, bytes);
+	const struct size_note n = note_of(disk, bytes | (bytes < capacity ? IS_PART : 0));
 	int rc = 0;
 
 	pthread_mutex_lock(&s->sizes.lock);
@@ -55,13 +64,48 @@ int store_sizes_note(struct store *s, unsigned int disk, uint64_t capacity, uint
 	return rc;
 }
 
-/* A restore has made room for its images. */
-static uint32_t filled_by_others(struct store *s)
+static uint64_t no_hole(void *, uint64_t, uint64_t)
 {
+	return 0;
+}
+
+/* By the samples that the guard would take of it. */
+static int check_rest_is_blank(struct store *s, unsigned int disk, uint64_t from, bool *is_blank)
+{
+	const struct store_file whole = store_disk(s, disk);
+	struct store_file_part part;
+	const struct sampled_disk rest = { .file = store_file_from(&part, &whole, from),
+					   .hole = no_hole,
+					   .sample_bytes = SAMPLE_BYTES,
+					   .spread = SAMPLES_SPREAD };
+	uint64_t digests[SAMPLES_MAX];
+	struct sample_places places;
+	uint8_t buf[SAMPLE_BYTES];
+	int rc = 0;
+
+	samples_place(&rest, s->sizes.capacity[disk] - from, &places);
+	for (unsigned int i = 0; rc == 0 && i < places.n; i++)
+		rc = sample_digest(&rest, &places, i, buf, &digests[i]);
+	return rc == 0 ? disk_is_blank(&rest, &places, digests, buf, is_blank) : rc;
+}
+
+/* A disk with other content is served whole.  One that was changed in place, as by fsck, is unless its
+ * rest is still blank.  A restore has made room for its images. */
+static int take_noted_size(struct store *s, unsigned int disk)
+{
+	const uint64_t bytes = store_sizes_served(s, disk, s->disk[disk].device);
 	struct disk_summary found;
+	bool takes;
+	int rc = 0;
 
 	guard_summary(s->guard, &found);
-	return pair_is_restoring(&s->disks.pair) ? 0 : disks_unknown(&found) & found.content;
+	takes = pair_is_restoring(&s->disks.pair) ||
+		((disks_unknown(&found) & found.content) >> disk & 1) == 0;
+	if (!takes && bytes < s->sizes.capacity[disk] && found.condition == DISKS_CHANGED)
+		rc = check_rest_is_blank(s, disk, bytes, &takes);
+	if (rc == 0 && takes)
+		s->disk[disk].bytes = s->snapshot[disk].bytes = bytes;
+	return rc;
 }
 
 int store_sizes_open(struct store *s, int dir)
@@ -79,9 +123,7 @@ int store_sizes_open(struct store *s, int dir)
 	if (rc == 0)
 		rc = store_file_read(&f, 0, s->sizes.note, sizeof(s->sizes.note));
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
-		if ((filled_by_others(s) >> i & 1) == 0)
-			s->disk[i].bytes = s->snapshot[i].bytes =
-				store_sizes_served(s, i, s->sizes.capacity[i]);
+		rc = take_noted_size(s, i);
 	return rc;
 }
 
@@ -90,7 +132,7 @@ int store_sizes_keep(struct store *s)
 	int rc = 0;
 
 	for (unsigned int i = 0; rc == 0 && i < HELD_DISKS_MAX; i++) {
-		const uint64_t was = le64toh(noted(s, i).bytes), bytes = s->disk[i].bytes;
+		const uint64_t was = store_sizes_noted(s, i), bytes = s->disk[i].bytes;
 
 		if (was != 0 && was < bytes) {
 			changes_mark(backing_changes(s->disks.backing, i), was, bytes - was);
@@ -105,7 +147,7 @@ int store_sizes_keep(struct store *s)
 
 int store_sizes_follow(struct store *s, unsigned int disk, uint64_t bytes, bool is_foreign)
 {
-	if (bytes < s->disk[disk].bytes && !is_foreign && noted(s, disk).bytes != 0)
+	if (bytes < s->disk[disk].bytes && !is_foreign && noted(s, disk) != 0)
 		return 0;
 	return store_sizes_note(s, disk, s->sizes.capacity[disk], bytes);
 }
@@ -113,7 +155,7 @@ int store_sizes_follow(struct store *s, unsigned int disk, uint64_t bytes, bool 
 bool store_sizes_changed(struct store *s)
 {
 	for (unsigned int i = 0; i < s->config.disks; i++)
-		if (store_sizes_served(s, i, s->sizes.capacity[i]) != s->disk[i].bytes)
+		if (store_sizes_served(s, i, s->disk[i].device) != s->disk[i].bytes)
 			return true;
 	return false;
 }

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * store_sizes.h - the guest's disk may be only the beginning of a larger volume or file.
+ * store_sizes.h - the guest's disk may be only the beginning of a larger volume.
  *
  * Two nodes' volumes seldom have the same size.  A backup serves as much of its own as the primary
  * does, so that neither a takeover nor an archive changes the size of a disk.
  *
- * All of a volume is served again once it has another size, as after lvextend, or once another
- * program has filled it.  So no data are hidden.
+ * Such a disk grows only by `resize`, a restore or its primary; or if another program has filled the
+ * volume, so that no data are hidden.  A disk that takes its whole volume grows with that.
  *
  * The file `sizes` is one sector, with two little-endian numbers for each disk:
- *	the bytes that are served | XXH3-64 of these and the volume's bytes, seeded with the disk's number
+ *	the bytes that are served, + 1 if they are not all | XXH3-64 of that, seeded with the disk's number
  *
- * Shared disks are served whole.  An int is 0 or -errno.
+ * Shared disks are served whole.  So are files, for the other nodes enlarge their own.  An int is 0 or -errno.
  */
 #ifndef REMUS_STORE_SIZES_H
 #define REMUS_STORE_SIZES_H
@@ -24,7 +24,7 @@
 struct store;
 
 struct size_note {
-	uint64_t bytes; /* 0: there is no note */
+	uint64_t number; /* 0: there is no note */
 	uint64_t sum;
 };
 
@@ -37,8 +37,10 @@ struct store_sizes {
 
 /* After the guard has examined the whole disks, and before anything else knows their sizes. */
 [[nodiscard]] int store_sizes_open(struct store *s, int dir);
-/* What is noted for this disk on a volume of `capacity` bytes, or else all of those. */
-[[nodiscard]] uint64_t store_sizes_served(struct store *s, unsigned int disk, uint64_t capacity);
+/* The size that the disk had last; 0: not known. */
+[[nodiscard]] uint64_t store_sizes_noted(struct store *s, unsigned int disk);
+/* What is noted for this disk, or else all of its capacity. */
+[[nodiscard]] uint64_t store_sizes_served(struct store *s, unsigned int disk, bool is_device);
 /* The size for the next store, durably.  Without `bytes` the note is withdrawn. */
 [[nodiscard]] int store_sizes_note(struct store *s, unsigned int disk, uint64_t capacity,
 				   uint64_t bytes);

@@ -357,7 +357,7 @@ static int judge_offer(struct link *l, const struct link_source *x, struct disk_
 			 objection(&source, ours));
 }
 
-[[noreturn]] static void restart(const struct store *s)
+static void restart(const struct store *s)
 {
 	s->config.say("the disks have the primary's size now: the store restarts");
 	_exit(EXIT_FAILURE); /* nbdkit would wait for the QEMU that is connected */
@@ -396,6 +396,7 @@ static int take_sizes(struct link *l, const struct link_source *x, const struct 
 	if (rc != 0)
 		return link_fail(l, rc, "%s/guard: %s", s->config.state, strerror(-rc));
 	restart(s);
+	return 0;
 }
 
 int source_offered(struct link *l, struct link_source *x, const struct word *w)
@@ -435,15 +436,42 @@ static int adopt(struct link *l, const struct link_source *x, uint64_t id,
 	return rc == 0 ? 0 : link_fail(l, rc, "%s: %s", s->config.state, strerror(-rc));
 }
 
+static int write_run(void *backing, const struct run *r)
+{
+	return backing_through(backing, r);
+}
+
+/* Whoever gets all of a larger disk one day must not find a former user's data there. */
+static int clear_rest(struct store *s, unsigned int disk)
+{
+	const uint64_t from = store_sizes_noted(s, disk), to = s->disk[disk].bytes;
+	const struct run rest = {
+		.disk = disk, .kind = EXTENT_TRIM, .offset = from, .bytes = to - from
+	};
+	int rc;
+
+	if (from == 0 || from >= to)
+		return 0;
+	rc = undo_write(s->disks.undo, &rest, write_run, s->disks.backing);
+	if (rc == 0)
+		rc = undo_flush(s->disks.undo, write_run, s->disks.backing);
+	return rc == 0 ? backing_flush(s->disks.backing) : rc;
+}
+
 int source_adopt(struct link *l, const struct link_source *x, uint64_t id)
 {
+	struct store *s = l->store;
 	struct discard_permit permit = { 0 };
 	struct disk_summary ours = { 0 };
 	int rc = judge_offer(l, x, &ours, &permit);
 
 	if (rc == 0)
 		rc = adopt(l, x, id, &ours, &permit);
-	if (rc == 0 && store_sizes_changed(l->store))
-		restart(l->store);
+	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
+		if ((ours.content >> i & 1) != 0 && (rc = clear_rest(s, i)) != 0)
+			return link_fail(l, rc, "cannot clear the rest of %s: %s",
+					 s->config.disk[i].path, strerror(-rc));
+	if (rc == 0 && store_sizes_changed(s))
+		restart(s);
 	return rc;
 }

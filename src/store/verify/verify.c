@@ -167,11 +167,9 @@ static void decide(struct store *s, const struct verify_peer *peer)
 	if (v->total == 0) /* the last disk has left */
 		v->state = (struct verify_state){ .created_at = v->state.created_at };
 	if (v->link == 0 || v->total == 0 ||
-	    (!v->resized &&
-	     !verify_must_begin(&v->state, v->total, s->config.verify_every_s, (uint64_t)time(NULL),
-				!s->accepting.suspect && now_boot_ms() >= v->retry_ms)))
+	    !verify_must_begin(&v->state, v->total, s->config.verify_every_s, (uint64_t)time(NULL),
+			       !s->accepting.suspect && now_boot_ms() >= v->retry_ms))
 		return;
-	v->resized = false;
 	v->retry_ms = now_boot_ms() + VERIFY_RETRY_MS;
 	verify_begin(&v->state, new_pass(v), v->total);
 	verify_rewind(v);
@@ -337,7 +335,7 @@ void verify_note_blank(struct store *s, uint32_t disks)
 	pthread_mutex_unlock(&v->mutex);
 }
 
-/* A pass counts positions over all disks, so one that runs begins anew. */
+/* A new pass records the hashes again.  One that runs has counted positions over all disks, and ends. */
 void verify_resize(struct store *s, unsigned int disk, uint64_t bytes)
 {
 	struct verifier *v = s->verifier;
@@ -352,8 +350,7 @@ void verify_resize(struct store *s, unsigned int disk, uint64_t bytes)
 	s->disk[disk].bytes = bytes;
 	verify_rewind(v);
 	v->next = v->total;
-	v->resized = (v->state.flags & VERIFY_RUNNING) != 0;
-	verify_wake(v);
+	want(v, VERIFY_WANT_OWED);
 	pthread_mutex_unlock(&v->mutex);
 	pthread_mutex_unlock(&v->claiming);
 }

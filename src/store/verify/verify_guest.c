@@ -105,12 +105,18 @@ int verify_find_damage(struct store *s, unsigned int disk, uint64_t *at, uint64_
 	return 0;
 }
 
+/* Where another program may have written unseen, the next boot would void the hashes, and so forget which
+ * node is wrong.  Such disks wait for an order instead.  After a failure to save that, the next
+ * verification finds the difference. */
 int store_check_hashes(struct store *s, unsigned int disk, uint64_t *at, uint64_t end)
 {
 	const int rc = verify_find_damage(s, disk, at, end);
 
-	/* A failure to save is no worse: the guest's read or the next verification finds it again. */
-	if (rc == -EBADMSG && note_damaged(s, disk, *at))
+	if (rc != -EBADMSG)
+		return rc;
+	if (!verify_is_current(s))
+		(void)guard_distrust(s->guard);
+	else if (note_damaged(s, disk, *at))
 		(void)verify_save(s);
 	return rc;
 }

@@ -107,7 +107,6 @@ struct verifier {
 	struct verify_places first;	    /* known to be bad: compared before the next batch */
 	uint64_t mended_here, mended_there; /* bytes, by evidence, since the store started */
 	bool copied_all;
-	bool resized; /* while a pass ran */
 	_Atomic unsigned int watchers;
 	uint64_t pace_ns; /* when the next read may begin */
 
