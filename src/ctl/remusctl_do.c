@@ -271,7 +271,7 @@ enum ctl_exit ctl_action(const struct ctl *ctl, char *err, size_t err_bytes)
 enum ctl_exit ctl_start(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	if (!ctl->unattended && !ctl->accept_data_loss && ctl_is_served(ctl->config_dir) &&
-	    ctl_check_first_boot(ctl, err, err_bytes) < 0)
+	    ctl_check_forgotten(ctl, err, err_bytes) < 0)
 		return CTL_REFUSED;
 	config_next_take(ctl);
 	return ctl_action(ctl, err, err_bytes);

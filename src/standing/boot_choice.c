@@ -13,9 +13,10 @@ const char *boot_choice_to_str(enum boot_choice c)
 	return names[c];
 }
 
-/* Could `s` overwrite `other` once the guest has booted from it?  An administrator who boots a
- * disk that was restored or repaired in place means to use it. */
-static enum overwrite wins(struct disk_summary s, bool attended, const struct disk_summary *other)
+/* Could `s` overwrite `other` once the guest has booted from it?  A disk that was changed in
+ * place may have been repaired or damaged, so it needs an order that names the loss. */
+static enum overwrite wins(struct disk_summary s, bool accepts_loss,
+			   const struct disk_summary *other)
 {
 	bool undigested = s.condition == DISKS_NEW && s.content != 0 && s.digest == 0;
 	enum overwrite verdict;
@@ -23,7 +24,7 @@ static enum overwrite wins(struct disk_summary s, bool attended, const struct di
 	if (s.condition == DISKS_NEW) {
 		lineage_found(&s.lineage, s.digest, 0, 0);
 		s.condition = DISKS_KNOWN;
-	} else if (s.condition == DISKS_CHANGED && attended && !s.unrecovered &&
+	} else if (s.condition == DISKS_CHANGED && accepts_loss && !s.unrecovered &&
 		   disks_blanked(&s) == 0) {
 		s.condition = DISKS_KNOWN;
 	}
@@ -39,9 +40,9 @@ static enum boot_choice without_peer(const struct boot_facts *f)
 
 	if (f->peer == PEER_DISKS_STARTING)
 		return BOOT_WAIT;
-	if (wins(f->here, f->attended, &blank) != OVERWRITE_YES)
+	if (wins(f->here, f->accepts_loss, &blank) != OVERWRITE_YES)
 		return BOOT_CONFLICT;
-	if (disks_lost_writes(&f->here) && !f->attended)
+	if (disks_lost_writes(&f->here) && !f->accepts_loss)
 		return BOOT_CONFLICT;
 	if (f->here.condition != DISKS_NEW)
 		return f->older ? BOOT_THERE : BOOT_YES;
@@ -201,7 +202,7 @@ enum boot_choice boot_choose(const struct boot_facts *f)
 	if (f->here.condition == DISKS_NEW &&
 	    (f->source == SOURCE_ELSEWHERE || (f->source == SOURCE_PEER && f->here.content == 0)))
 		return BOOT_THERE;
-	ours = wins(f->here, f->attended, &f->there);
+	ours = wins(f->here, f->accepts_loss, &f->there);
 	theirs = wins(f->there, false, &f->here);
 	/* A peer of version 0.2.0 reports its disks as they were up to a second ago. */
 	if (f->older && ours == OVERWRITE_YES &&

@@ -28,23 +28,18 @@ int ticket_check_disks(const struct ticket *now, const struct ticket *known, con
 		       ticket_last_holder(now));
 }
 
-static bool is_alone(const struct ticket *t, const char *node)
-{
-	return t->state == TICKET_ALONE && strcmp(t->holder, node) == 0;
-}
-
 /* This node has asked for protected(), and has died before it could store the answer. */
 static bool has_missed_own_pair(const struct ticket *now, const struct ticket *known,
 				const char *self)
 {
-	return is_alone(known, self) && now->generation == known->generation + 1 &&
+	return ticket_is_alone(known, self) && now->generation == known->generation + 1 &&
 	       strcmp(ticket_last_holder(now), self) == 0;
 }
 
 int ticket_may_boot(const struct ticket *now, const struct ticket *known, const char *self,
 		    uint64_t above, char *err, size_t err_bytes)
 {
-	if (above > now->generation || is_alone(now, self) ||
+	if (above > now->generation || ticket_is_alone(now, self) ||
 	    has_missed_own_pair(now, known, self) ||
 	    (known->generation == now->generation && ticket_had_part(known, self)))
 		return 0;

@@ -24,6 +24,14 @@ static enum boot_choice against(const struct vm_config *c, const struct export_n
 	return choice == BOOT_YES && strcmp(holder, peer->name) == 0 ? BOOT_THERE : choice;
 }
 
+/* What a holder wrote after the time that it was rolled back to is gone from it. */
+static const char *best_known(const struct last_holder *last)
+{
+	const char *other = last->outdoes_holder;
+
+	return other != nullptr && other[0] != '\0' ? other : last->holder;
+}
+
 static int judge(const struct vm_config *c, enum boot_choice choice, const char *other, char *err,
 		 size_t err_bytes)
 {
@@ -88,7 +96,8 @@ int export_choose(const struct vm_config *c, const struct export_node *node, uns
 				"guest and shut it down first",
 				n->name);
 		else if (!c->shared && n != self)
-			rc = judge(c, against(c, self, n, last->holder), n->name, err, err_bytes);
+			rc = judge(c, against(c, self, n, best_known(last)), n->name, err,
+				   err_bytes);
 	}
 	return rc < 0 ? rc : check_absent(node, nodes, last, err, err_bytes);
 }

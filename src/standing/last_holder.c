@@ -142,13 +142,13 @@ static void find_rollback(const struct holder_facts *f, struct last_holder *l)
 		    strcmp(n->ticket.backup, n->name) == 0 &&
 		    strcmp(n->ticket.holder, l->holder) == 0) {
 			told = n->ticket.generation;
-			set_name(l->outdoes_holder, n->name);
+			l->outdoes_holder = n->name;
 		}
 }
 
 struct last_holder last_holder_judge(const struct holder_facts *f)
 {
-	struct last_holder l = { .vm_id = newest_vm_id(f), .known_by = "" };
+	struct last_holder l = { .vm_id = newest_vm_id(f), .known_by = "", .outdoes_holder = "" };
 	const struct ticket registered = named_register(f, l.vm_id);
 	const struct ticket of_nodes = newest_of_nodes(f, &l);
 	const bool by_register = f->has_register && register_decides(&registered, &of_nodes);

@@ -48,8 +48,8 @@ struct last_holder {
 	char holder[VM_NAME_MAX + 1]; /* empty if the tickets do not tell */
 	char backup[VM_NAME_MAX + 1]; /* it may boot or take over in the holder's place */
 	/* The holder's state is older than what it has told this backup, as after a rollback of its host. */
-	char outdoes_holder[VM_NAME_MAX + 1];
-	bool is_tied; /* these two claim the same end of the guest */
+	const char *outdoes_holder; /* one of the facts' names, or "" */
+	bool is_tied;		    /* these two claim the same end of the guest */
 	/* The register, or without witnesses the cluster, already keeps all but the holder from a boot. */
 	bool is_recorded;
 	/* The answer is in doubt because of a node that was not asked.  The newest ticket lets `rival`

@@ -85,6 +85,11 @@ void ticket_drop_leftover(struct ticket *t, const struct ticket *own)
 		memset(t, 0, sizeof(*t));
 }
 
+bool ticket_is_alone(const struct ticket *t, const char *node)
+{
+	return t->state == TICKET_ALONE && strcmp(t->holder, node) == 0;
+}
+
 bool ticket_had_part(const struct ticket *known, const char *self)
 {
 	return known->state == TICKET_NONE || strcmp(known->holder, self) == 0 ||

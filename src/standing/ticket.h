@@ -56,6 +56,8 @@ int ticket_cmp(const struct ticket *a, const struct ticket *b);
  * generation as well, which is what must never be.) */
 bool ticket_equal(const struct ticket *a, const struct ticket *b);
 
+[[nodiscard]] bool ticket_is_alone(const struct ticket *t, const char *node);
+
 /* Of a machine with more than two nodes: is `known`, a node's own ticket, of a generation that
  * it had a part in?  Such a node must keep `none` of no other. */
 bool ticket_had_part(const struct ticket *known, const char *self);

@@ -50,11 +50,6 @@ static bool ballot_is_sound(const struct ballot *b)
 	return b->n != 0 && b->n <= TICKET_BALLOT_MAX && b->proposer != 0;
 }
 
-static bool alone_of(const struct ticket *t, const char *who)
-{
-	return t->state == TICKET_ALONE && strcmp(t->holder, who) == 0;
-}
-
 static const char *bad_round(const struct ticket_message *m)
 {
 	if (!ballot_is_sound(&m->ballot))
@@ -75,7 +70,7 @@ static const char *bad_value(const struct ticket_message *m,
 	if (m->lease_ms == 0)
 		return m->question == TICKET_RENEW ? "a lease of 0 ms" :
 						     NULL;
-	if (!alone_of(&m->value, m->from))
+	if (!ticket_is_alone(&m->value, m->from))
 		return "a lease on another node's ticket";
 	if (m->lease_ms < TICKET_LEASE_MS_MIN ||
 	    m->lease_ms > TICKET_LEASE_MS_MAX || m->lease_ms > lease_max_ms)
@@ -174,7 +169,7 @@ static bool gives_back(const struct ticket_acceptor *a,
 	if (m->value.state == TICKET_PROTECTED)
 		return true;
 	return strcmp(a->leased_to, m->from) == 0 &&
-	       !alone_of(&m->value, m->from) &&
+	       !ticket_is_alone(&m->value, m->from) &&
 	       (m->purpose == TICKET_FOR_PROTECTED ||
 		m->purpose == TICKET_FOR_END);
 }

@@ -6,11 +6,6 @@
 #include "arbiter.h"
 #include "util.h"
 
-static bool is_alone(const struct ticket *t, const char *who)
-{
-	return t->state == TICKET_ALONE && strcmp(t->holder, who) == 0;
-}
-
 static bool is_protected(const struct ticket *t, const char *a, const char *b)
 {
 	return t->state == TICKET_PROTECTED && strcmp(t->holder, a) == 0 &&
@@ -29,7 +24,7 @@ static int may_cold_boot(const struct ticket *now, bool peer_is_dead,
 {
 	/* A guest was running under an ungraceful end here, or nowhere: a new
 	 * one is a new generation.  Otherwise the other node may have it. */
-	return now->state == TICKET_NONE || is_alone(now, self) ||
+	return now->state == TICKET_NONE || ticket_is_alone(now, self) ||
 	       peer_is_dead;
 }
 
@@ -48,12 +43,12 @@ int ticket_move(const struct ticket *now, const struct arbiter_request *r,
 			   TICKET_ALONE, self, "");
 		break;
 	case ARBITER_ALONE:
-		ok = is_alone(now, self) ||
+		ok = ticket_is_alone(now, self) ||
 		     (r->peer_is_dead && is_protected(now, self, peer));
 		set_ticket(next, now->generation, TICKET_ALONE, self, "");
 		break;
 	case ARBITER_PROTECTED:
-		ok = is_alone(now, self);
+		ok = ticket_is_alone(now, self);
 		set_ticket(next, now->generation + 1, TICKET_PROTECTED, self,
 			   peer);
 		break;
@@ -69,12 +64,12 @@ int ticket_move(const struct ticket *now, const struct arbiter_request *r,
 		 * less than before. */
 		ok = ticket_cmp(&r->told, now) > 0 ||
 		     ticket_equal(&r->told, now) ||
-		     (ticket_cmp(&r->told, now) == 0 && is_alone(now, self) &&
-		      is_alone(&r->told, peer));
+		     (ticket_cmp(&r->told, now) == 0 && ticket_is_alone(now, self) &&
+		      ticket_is_alone(&r->told, peer));
 		*next = r->told;
 		break;
 	case ARBITER_ENDED:
-		ok = is_alone(now, self) || now->state == TICKET_NONE;
+		ok = ticket_is_alone(now, self) || now->state == TICKET_NONE;
 		set_ticket(next, now->generation, TICKET_NONE, "", "");
 		next->vm_id = now->vm_id;
 		break;

@@ -127,11 +127,6 @@ bool ticket_is_sound(const struct ticket *t)
 
 /* ---- changes ---- */
 
-static bool is_alone(const struct ticket *t, const char *who)
-{
-	return t->state == TICKET_ALONE && strcmp(t->holder, who) == 0;
-}
-
 static bool is_primary(const struct ticket *t, const char *who)
 {
 	return t->state == TICKET_PROTECTED && strcmp(t->holder, who) == 0;
@@ -163,7 +158,7 @@ static void set_none(struct ticket *t)
 static bool boot(const struct ticket *now, const char *self, uint64_t above,
 		 struct ticket *next)
 {
-	if (now->state != TICKET_NONE && !is_alone(now, self))
+	if (now->state != TICKET_NONE && !ticket_is_alone(now, self))
 		return false;
 	if (above < now->generation)
 		above = now->generation;
@@ -178,7 +173,7 @@ static bool go_alone(const struct ticket *now, const char *self,
 {
 	if (generation != 0 && generation != now->generation)
 		return false;
-	if (!is_alone(now, self) && !is_primary(now, self))
+	if (!ticket_is_alone(now, self) && !is_primary(now, self))
 		return false;
 	set_ticket(next, now->generation, TICKET_ALONE, self, "");
 	return true;
@@ -189,7 +184,7 @@ static bool protect(const struct ticket *now, const char *self,
 {
 	if (is_primary(now, self) && is_backup(now, peer))
 		return true;
-	if (!is_alone(now, self) || peer[0] == '\0' ||
+	if (!ticket_is_alone(now, self) || peer[0] == '\0' ||
 	    strcmp(peer, self) == 0 ||
 	    now->generation >= TICKET_GENERATION_MAX)
 		return false;
@@ -202,7 +197,7 @@ static bool take_over(const struct ticket *now, const char *self,
 {
 	if (now->generation != generation)
 		return false;
-	if (!is_alone(now, self) && !is_backup(now, self))
+	if (!ticket_is_alone(now, self) && !is_backup(now, self))
 		return false;
 	set_ticket(next, generation, TICKET_ALONE, self, "");
 	return true;
@@ -211,7 +206,7 @@ static bool take_over(const struct ticket *now, const char *self,
 static bool end(const struct ticket *now, const char *self,
 		struct ticket *next)
 {
-	if (now->state != TICKET_NONE && !is_alone(now, self))
+	if (now->state != TICKET_NONE && !ticket_is_alone(now, self))
 		return false;
 	set_none(next);
 	return true;
@@ -230,7 +225,7 @@ static bool fence(const struct ticket *now, const char *target,
 		if (!is_backup(now, peer))
 			return false;
 		set_ticket(next, now->generation, TICKET_ALONE, peer, "");
-	} else if (is_primary(now, target) || is_alone(now, target)) {
+	} else if (is_primary(now, target) || ticket_is_alone(now, target)) {
 		set_none(next);
 	}
 	return true;

@@ -172,6 +172,7 @@ static struct boot_facts facts_of(struct node *n, struct node *peer, bool attend
 {
 	struct boot_facts f = { .here = node_summary(n), .attended = attended };
 
+	f.accepts_loss = attended && f.here.condition == DISKS_CHANGED;
 	if (peer != NULL) {
 		f.peer = PEER_DISKS_HEARD;
 		f.there = node_summary(peer);

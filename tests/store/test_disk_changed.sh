@@ -26,13 +26,13 @@ idle a b
 until_matches a disks_boot '^yes$'
 until_matches b disks_boot '^yes$'
 
-begin "stopped, and repaired in place: no cluster boots it, an administrator does"
+begin "stopped, and repaired in place: no cluster boots it, an order does"
 down a b
 scribble a
 idle a b
 until_matches b reason "a: .*disk was changed by another program.*remusctl source vm1"
-refuses "remusctl source vm1" a start --peer-is-dead --unattended
-boots a
+refuses "remusctl source vm1" a start --peer-is-dead
+run a start --accept-data-loss
 protects a
 same
 

@@ -50,7 +50,7 @@ begin "a volume is overwritten in place while remusd is stopped"
 qemu-io -f raw -c "write -q -P 6 1M 4k" "$right"
 idle a
 until_matches a disks_condition changed
-boots a
+run a start --accept-data-loss
 protects a
 same
 

@@ -93,7 +93,7 @@ run a demote --end
 down a
 idle a
 ctl a status vm1 | grep -q '^  risk .*damaged data' || fail "$step: a restart ends the warning"
-boots a
+run a start --accept-data-loss # a sample may have shown the damage
 protects a
 run a source
 eventually "the order ends the warning" ctl a verify vm1 --config-dir "$dir/a"

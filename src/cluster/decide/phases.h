@@ -77,6 +77,8 @@ struct newest_ticket {
 struct newest_ticket ra_newest_ticket(struct turn *t, const struct claim *own,
 				      const struct claim *cluster);
 const struct claim *ra_ticket_of(struct turn *t, node_set node); /* as that node reports it */
+/* The generation in which that node and this one were a pair, if no older than the ticket here; else 0. */
+uint64_t ra_pair_generation(struct turn *t, node_set node);
 node_set ra_peer_by_ticket(struct turn *t);
 /* NULL, or why the guest must neither record its ticket nor go on alone. */
 const char *ra_why_not_leading(struct turn *t);

@@ -93,15 +93,6 @@ void ra_set_score(struct turn *t)
 	AND_THEN(t, note_score, .score = t->arg.score);
 }
 
-/* The generation in which that node and this one were a pair, if no older than the ticket here; else 0. */
-static uint64_t pair_generation(struct turn *t, node_set node)
-{
-	const struct claim *its = ra_ticket_of(t, node);
-	const bool is_pair = (its->holder | its->backup) == (node | t->self) && its->backup != 0;
-
-	return is_pair && ra_compare_tickets(its, &t->s->ticket) >= 0 ? its->generation : 0;
-}
-
 /* A host that was rolled back shows only when two remusd compare their disks.  So before a boot, the
  * other instance goes to the node that has had the guest together with this one. */
 static void invite_partner(struct turn *t)
@@ -110,7 +101,7 @@ static void invite_partner(struct turn *t)
 		return;
 	EACH_OF(node,
 		ra_other_nodes(t) & ra_nodes(t, NODES_STOPPED) & ~ra_nodes(t, NODES_WITH_SCORE))
-		if (pair_generation(t, node) > pair_generation(t, t->peer)) {
+		if (ra_pair_generation(t, node) > ra_pair_generation(t, t->peer)) {
 			LOG(t, LOG_INFO, "%s had a part in the last run, and is to get an instance",
 			    NAME(t, node));
 			STEP(t, STEP_SCORE, .score = SCORE_OFFER, .nodes = node);

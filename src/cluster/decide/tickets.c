@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* tickets.c - asks last_holder.h which ticket is the newest, and keeps the cluster's copy of it. */
-#include <string.h>
-
 #include "last_holder.h"
 #include "phases.h"
 
@@ -71,7 +69,7 @@ static struct newest_ticket judge(const struct turn *t, const struct claim *own,
 		if (last.known_by == f.node[i].name)
 			n = (struct newest_ticket){ .ticket = *claim[i], .owner = node[i] };
 	for (unsigned int i = 0; i < f.nodes; i++)
-		if (strcmp(last.outdoes_holder, f.node[i].name) == 0)
+		if (last.outdoes_holder == f.node[i].name)
 			n.outdoes_holder = node[i];
 	n.has_run = last.generation != 0;
 	n.is_behind = last_holder_excludes_self(&last, &f.node[0]);
@@ -82,6 +80,14 @@ static struct newest_ticket judge(const struct turn *t, const struct claim *own,
 const struct claim *ra_ticket_of(struct turn *t, node_set node)
 {
 	return &ra_read(t, SOURCE_NODE_TICKETS)->node_ticket[__builtin_ctzll(node)];
+}
+
+uint64_t ra_pair_generation(struct turn *t, node_set node)
+{
+	const struct claim *its = ra_ticket_of(t, node);
+	const bool is_pair = (its->holder | its->backup) == (node | t->self) && its->backup != 0;
+
+	return is_pair && ra_compare_tickets(its, &t->s->ticket) >= 0 ? its->generation : 0;
 }
 
 struct newest_ticket ra_newest_ticket(struct turn *t, const struct claim *own,

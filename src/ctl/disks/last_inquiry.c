@@ -140,44 +140,52 @@ int last_holder_find(struct last_inquiry *out, const struct ctl *ctl, const stru
 }
 
 /* remusd asks only a remusd.  With one on the other node, the two compare their disks. */
-static const char *unasked_holder(const struct ctl *ctl, const struct vm_config *cfg,
-				  struct node_group *g)
+static bool another_remusd_answers(const struct holder_facts *f, struct node_group *g)
+{
+	for (const struct node_ticket *n = f->node + 1; n < f->node + f->nodes; n++)
+		if (n->answers && node_group_status(g, node_group_member(g, n->name)) != nullptr)
+			return true;
+	return false;
+}
+
+static int check_forgotten(const struct ctl *ctl, const struct vm_config *cfg, struct node_group *g,
+			   char *err, size_t err_bytes)
 {
 	struct last_inquiry q;
 	char ignored[8]; /* remusd reports a ticket that it cannot read */
+	const struct node_ticket *self = &q.facts.node[0];
 
-	if (last_holder_glance(&q, ctl, cfg, g, nullptr, ignored, sizeof(ignored)) < 0 ||
-	    !last_holder_excludes_self(&q.last, &q.facts.node[0]))
-		return nullptr;
-	for (const struct node_ticket *n = q.facts.node; n < q.facts.node + q.facts.nodes; n++)
-		if (n->answers && n != q.facts.node &&
-		    node_group_status(g, node_group_member(g, n->name)) != nullptr)
-			return nullptr;
-	return q.last.known_by[0] != '\0' ? q.last.known_by : nullptr;
+	if (last_holder_glance(&q, ctl, cfg, g, nullptr, ignored, sizeof(ignored)) < 0)
+		return 0;
+	if (self->ticket.generation != 0 && q.last.outdoes_holder[0] != '\0' &&
+	    strcmp(q.last.holder, self->name) == 0)
+		return set_err(err, err_bytes, -ESTALE,
+			       "this node was rolled back, and %s has newer disks: start it there; "
+			       "--accept-data-loss boots from those here",
+			       q.last.outdoes_holder);
+	if (self->ticket.generation == 0 && last_holder_excludes_self(&q.last, self) &&
+	    q.last.known_by[0] != '\0' && !another_remusd_answers(&q.facts, g))
+		return set_err(
+			err, err_bytes, -ESTALE,
+			"this node has no record of the guest, which has run with %s: start "
+			"remusd there, so that the disks are compared; --accept-data-loss boots "
+			"from those here",
+			q.last.known_by);
+	return 0;
 }
 
-int ctl_check_first_boot(const struct ctl *ctl, char *err, size_t err_bytes)
+int ctl_check_forgotten(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	char path[PATH_MAX], ignored[8];
 	struct vm_config *cfg = nullptr;
 	struct node_look look = {};
-	const char *other = nullptr;
-	struct ticket own;
 	int rc = 0;
 
 	snprintf(path, sizeof(path), "%s/%s.conf", ctl->config_dir, ctl->vm);
 	if (vm_config_load_text(&cfg, path, ignored, sizeof(ignored)) == 0 && cfg->stored > 0 &&
 	    !cfg->shared && strcmp(cfg->arbiter, "operator") == 0 &&
-	    ticket_load(&own, node_ticket_path(cfg, path), ignored, sizeof(ignored)) == 0 &&
-	    own.generation == 0 && node_look(&look, ctl) != nullptr)
-		other = unasked_holder(ctl, cfg, look.group);
-	if (other != nullptr)
-		rc = set_err(
-			err, err_bytes, -ESTALE,
-			"this node has no record of the guest, which has run with %s: start "
-			"remusd there, so that the disks are compared; --accept-data-loss boots "
-			"from those here",
-			other);
+	    node_look(&look, ctl) != nullptr)
+		rc = check_forgotten(ctl, cfg, look.group, err, err_bytes);
 	node_group_close(look.group);
 	vm_config_free(cfg);
 	return rc;

@@ -31,9 +31,9 @@ struct last_inquiry {
 				     const struct vm_config *cfg, struct node_group *group,
 				     struct cluster *cluster, char *err, size_t err_bytes);
 
-/* Without witnesses, a reinstalled node takes its next boot for the first.  This refuses that, with a line,
- * if another node's remus-node knows better. */
-[[nodiscard]] int ctl_check_first_boot(const struct ctl *ctl, char *err, size_t err_bytes);
+/* Without witnesses, a node that was reinstalled or rolled back would boot from what it has.  This refuses
+ * that, with a line, if another node's remus-node knows better. */
+[[nodiscard]] int ctl_check_forgotten(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* Pacemaker's resource is found by the name of its configuration file.  This refuses, with a line, if that
  * file is in another directory than the command's, and so belongs to another VM. */

@@ -200,8 +200,8 @@ static void explain(const struct vm *vm, const struct boot_facts *f, enum boot_c
 		snprintf(
 			why, bytes,
 			"the disks here are older: they lack writes that they once had, as after a "
-			"rollback to a snapshot (%s): start it on %s; 'remusctl source %s' here "
-			"would discard %s's newer data",
+			"rollback to a snapshot (%s): start it on %s, which loses what the guest "
+			"wrote here alone; 'remusctl source %s' here would discard %s's newer data",
 			both, peer, name, peer);
 	else if (choice == BOOT_THERE && f->older)
 		snprintf(

@@ -50,6 +50,7 @@ static void begin()
 		.cluster_ticket = &cluster
 	};
 	cluster = ALONE(3, B);
+	pool = (struct text_pool){};
 	memset(f.known, true, sizeof(f.known));
 }
 
@@ -113,6 +114,86 @@ static void a_later_backup_is_tried_first(void **)
 	DEFERS("was reinstalled", CONFIG.nodes |= C, OF_C = PAIR(2));
 	DEFERS("", three_nodes(), f.nodes[NODES_MEMBER] = A | B, CONFIG.uses_witnesses = true,
 	       f.status.disks_conflict = "changed");
+}
+
+/* B ran the guest last, and has forgotten the pair that A still records. */
+static void forgetful_holder()
+{
+	begin();
+	f.status.ticket = PAIR(4);
+	cluster = ALONE(5, B);
+	OF_B = ALONE(2, B);
+	f.age_s[FILE_EFFECTIVE] = UNINVITED_S;
+}
+
+#define TELLS(word, ...) \
+	AFTER(forgetful_holder, says(ra_why_disks_defer(turn()), word), __VA_ARGS__)
+#define PAIR_OF(generation, holder, backup)                  \
+	(struct claim)                                       \
+	{                                                    \
+		generation, TICKET_PROTECTED, holder, backup \
+	}
+
+static void a_holder_that_was_rolled_back_is_named(void **)
+{
+	TELLS("'remusctl source vm' on a", f.status.disks_boot = BOOTS);
+	TELLS("", f.age_s[FILE_EFFECTIVE]--);
+	TELLS("", f.status.has_disks = false);
+	TELLS("", f.nodes[NODES_WITH_GUEST] = B);
+	TELLS("", OF_B = ALONE(5, B));
+	TELLS("", cluster = PAIR(4));
+	TELLS("", f.status.disks_boot = BOOTS_NOT);
+	TELLS("", CONFIG.uses_witnesses = true);
+	TELLS("c has newer disks", three_nodes(), OF_C = PAIR_OF(5, B, C));
+	TELLS("", three_nodes(), cluster = ALONE(5, C), OF_C = ALONE(2, C),
+	      f.status.ticket = PAIR_OF(4, C, A));
+}
+
+/* A may boot beside B, and C, which has no instance, was its backup. */
+static void absent_partner()
+{
+	begin();
+	three_nodes();
+	cluster = f.status.ticket = OF_C = PAIR_OF(4, A, C);
+	f.nodes[NODES_STOPPED] = C;
+}
+
+/* The nodes that get the score of an offer. */
+static node_set invited(int told_score)
+{
+	struct turn *t = turn();
+	node_set nodes = 0;
+	void (*first)(struct turn *);
+
+	t->r.told.score = told_score;
+	ra_rate(t);
+	first = added[0].phase;
+	t->n_added = 0;
+	if (first != ra_set_score)
+		first(t);
+	for (unsigned int i = 0; i < t->n_added; i++)
+		if (added[i].kind == STEP_SCORE && added[i].score == SCORE_OFFER)
+			nodes |= added[i].nodes;
+	return nodes;
+}
+
+#define INVITES(nodes, ...) AFTER(absent_partner, invited(0) == (nodes), __VA_ARGS__)
+
+static void the_last_partner_gets_the_other_instance(void **)
+{
+	INVITES(C, OF_B = PAIR(2));
+	INVITES(C, OF_C = PAIR_OF(4, C, A), cluster = f.status.ticket = OF_C);
+	INVITES(0, OF_B = PAIR_OF(4, A, B));
+	INVITES(0, OF_C = PAIR_OF(3, A, C));
+	INVITES(0, OF_C = ALONE(3, A));
+	INVITES(0, OF_C = PAIR_OF(4, A, B));
+	INVITES(0, f.nodes[NODES_WITH_SCORE] = C);
+	INVITES(0, f.status.has_disks = false);
+	INVITES(0, f.status.peer = 0);
+	INVITES(0, f.status.state = BACKUP_STANDBY);
+	INVITES(0, f.status.disks_boot = BOOTS_NOT);
+	INVITES(0, f.status.ticket = ENDED(0), f.call.parameters.cold_boot = COLD_BOOT_ALWAYS);
+	AFTER(absent_partner, invited(SCORE_OFFER + SCORE_BOOT_HOLDER) == 0, OF_B = PAIR(2));
 }
 
 static void better_disks()
@@ -259,6 +340,8 @@ int main()
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(older_disks_wait_for_an_order_if_the_holder_was_reinstalled),
 		cmocka_unit_test(a_later_backup_is_tried_first),
+		cmocka_unit_test(a_holder_that_was_rolled_back_is_named),
+		cmocka_unit_test(the_last_partner_gets_the_other_instance),
 		cmocka_unit_test(disks_that_outdo_the_peers_boot_unless_a_third_node_had_part),
 		cmocka_unit_test(a_boot_waits_for_an_instance_that_will_report),
 		cmocka_unit_test(a_reinstalled_holder_says_how_to_boot),
