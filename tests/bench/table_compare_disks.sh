@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# compare_disks - this build in turns with COMPARE_WITH=DESTDIR: syncs, and a guest's writes.
+# compare_disks - this build in turns with COMPARE_WITH=DESTDIR: syncs, and a guest's reads and writes.
 # shellcheck source=tests/bench/table_store.sh
 . "$BENCH_DIR/table_store.sh"
 # shellcheck source=tests/bench/table_resync.sh
@@ -11,6 +11,18 @@ compare_writes() { # OPTION...
 	host_exec alpha fio --name=x --size=$STORE_SIZE --refill_buffers --end_fsync=1 --ioengine=nbd \
 		--uri="nbd+unix:///disk0?socket=/run/remus/$VM.nbd" "$@" >/dev/null || give_up "fio fails"
 	sync -f "$LAB_DIR"
+}
+
+# Right after a sync, when all data have hashes.
+compare_reads() { # BUILD WHAT cached|cold OPTION...
+	if [ "$3" = cold ]; then
+		host_exec alpha dd if="/var/lib/remus/$VM.img" iflag=nocache count=0 status=none
+	else
+		host_exec alpha cat "/var/lib/remus/$VM.img" >/dev/null
+	fi
+	host_exec alpha fio --name=x --minimal --size=$STORE_SIZE --ioengine=nbd \
+		--uri="nbd+unix:///disk0?socket=/run/remus/$VM.nbd" "${@:4}" |
+		awk -F ';' -v row="$2 reads, $3, MB/s|$1|" '$1 == 3 { print row $7 * 1024 / 1e6 }' >>"$FIGURES"
 }
 
 compare_resync() { # BUILD WHAT OPTION...
@@ -37,6 +49,11 @@ compare_disks_round() { # BUILD
 	compare_writes --rw=write --bs=1M
 	until_protected protect
 	echo "initial sync, ms|$1|$MS" >>"$FIGURES"
+	sync -f "$LAB_DIR"
+	for job in cached cold; do
+		compare_reads "$1" sequential $job --rw=read --bs=1M --iodepth=4
+		compare_reads "$1" scattered $job --rw=randread --bs=4k --iodepth=4 --number_ios=30000
+	done
 	for job in sequential scattered flushed; do
 		sync -f "$LAB_DIR"
 		read -r rate _ < <(store_fio "/run/remus/$VM.nbd" $job)
@@ -55,7 +72,7 @@ table_compare_disks() {
 	local rounds=${COMPARE_ROUNDS:-5} FIGURES=$OUT/compare_disks.txt n what other this
 	[ "$QUICK" = false ] || rounds=1 STORE_S=2
 	[ -d "${COMPARE_WITH:-}" ] || die "compare_disks needs COMPARE_WITH=DESTDIR of another installation"
-	table compare_disks "Against another build: syncs and writes" "what|what|-" "other|other|1" \
+	table compare_disks "Against another build: syncs, reads and writes" "what|what|-" "other|other|1" \
 		"this|this|1" "ratio|ratio|2"
 	: >"$FIGURES"
 	lab_once

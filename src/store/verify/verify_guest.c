@@ -62,28 +62,62 @@ static bool has_guest(struct store *s)
 	return has;
 }
 
+/* The rest of a unit costs up to 15 times the guest's read, and a database would lose more than half of its
+ * rate.  So only so many a second are read, and those that are known to be damaged. */
+static bool may_read_rest(struct verifier *v, struct place_range r)
+{
+	constexpr uint64_t RESTS_A_SECOND = 256;
+	constexpr uint64_t SECOND_NS = 1000 * NS_PER_MS;
+	const uint64_t now = now_mono_ns();
+	bool may;
+
+	pthread_mutex_lock(&v->mutex);
+	may = v->rests_until_ns < now + SECOND_NS;
+	if (may)
+		v->rests_until_ns = max_u64(v->rests_until_ns, now) + SECOND_NS / RESTS_A_SECOND;
+	may |= places_overlap(&v->state.unread, r);
+	pthread_mutex_unlock(&v->mutex);
+	return may;
+}
+
+/* Of what was read from one unit. */
+static bool needs_check(struct store *s, unsigned int disk, uint64_t at, const uint8_t *data,
+			size_t bytes)
+{
+	const uint64_t unit_at = at - at % HASH_UNIT_MAX;
+	uint64_t hash;
+
+	if (!get_hash(s, disk, unit_at, &hash))
+		return false;
+	if (bytes == HASH_UNIT_MAX)
+		return hash_of(data, bytes) != hash;
+	return may_read_rest(s->verifier, place_range(disk, at, bytes));
+}
+
 /* Without the backup's data the guest gets the drive's, as it would without us: most of the unit is
  * intact, and an error would cost it all. */
 int verify_read_for_guest(struct store *s, unsigned int disk, uint64_t offset, void *buf,
 			  size_t bytes)
 {
-	for (size_t done = 0, n; done < bytes; done += n) {
+	const struct store_file f = store_disk(s, disk);
+	int rc = store_file_read(&f, offset, buf, bytes);
+
+	for (size_t done = 0, n; rc == 0 && done < bytes; done += n) {
 		const uint64_t at = offset + done;
 		uint8_t *to = (uint8_t *)buf + done;
 		bool is_news;
-		int rc;
 
 		n = part_bytes(at, bytes - done);
-		rc = read_part(s, disk, at, to, n);
-		if (rc < 0)
-			return rc;
-		if (rc == 0)
+		if (needs_check(s, disk, at, to, n))
+			rc = read_part(s, disk, at, to, n);
+		if (rc != 1)
 			continue;
+		rc = 0;
 		is_news = note_damaged(s, disk, at);
 		if (!verify_read_backup(s, disk, at, to, n) && is_news && has_guest(s))
 			verify_note_damage(s, disk, at);
 	}
-	return 0;
+	return rc;
 }
 
 int verify_find_damage(struct store *s, unsigned int disk, uint64_t *at, uint64_t end)

@@ -97,6 +97,7 @@ struct verifier {
 	uint64_t backup_link;  /* the newest on which this node was the backup */
 	uint64_t retry_ms;     /* when a known fault may start the next pass */
 	uint64_t unread_since_ns, reread_ns;
+	uint64_t rests_until_ns; /* verify_guest.c has spent its reads until then */
 	/* The primary: */
 	uint64_t link;	     /* on which the backup's state has come; 0: none */
 	uint64_t peer_token; /* what it has taken on */
