@@ -33,12 +33,16 @@ fake_has_write() { fake_io "$1" -c "read -q -P 7 48M 4k" >/dev/null; }
 fake_runs_on() { [ "$(vm_value vm1 "$1" .role)" = primary ]; }
 fake_serves_alone() { [ "$(vm_value vm1 "$1" '.ticket + .gate.state')" = "alone($1)open" ]; }
 fake_status_says() { [[ $(vm_value vm1 "$1" .reason) == *"$2"* ]]; }
+has_the_only_seat() {
+	[ "$(quiet "$1" remusctl witness vm1 --json | jq -r '[.witnesses[] | select(.seated).name] | join(" ")')" = "$1" ]
+}
 fake_boots() { cat "$LAB_DIR"/*/disk/var/log/syslog | grep -c 'booted here'; }
 
 # the host of the only voter is reinstalled: older disks wait for an administrator (fresh)
 case_a_reinstalled_voter() {
 	fake_adopted_on alpha beta gamma
 	node_shutdown "$SPARE"
+	wait_for 30 "the only seat on $P" has_the_only_seat "$P"
 	power_cut "$B"
 	wait_for 60 "the guest alone" fake_serves_alone "$P"
 	power_cut "$P"
