@@ -303,6 +303,10 @@ wait_state alpha protected
 wait_state beta standby
 
 begin "promote refuses an epoch that the cluster knows to be stale"
+# alpha's hook records the ticket, and would overwrite the one below.
+wait_told alpha "primary protected"
+wait_hooks alpha
+wait_hooks beta
 expect $OK beta monitor
 is "beta's score" "$(stub_score beta)" 1000
 cp "$STUBS/config/remus-$VM-ticket" "$LAB_DIR/aside"

@@ -81,6 +81,7 @@ must beta protect "$VM"
 attach beta three
 both_known
 guest_puts "$(dev three)" 1 third
+protected_soon beta
 
 echo "---- the primary, when only the backup has dropped a disk"
 guest_puts "$(dev two)" 1 second

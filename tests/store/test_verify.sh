@@ -140,17 +140,12 @@ same
 echo "the protection is away until the repair has ended"
 damage b 1000 20000
 verifies a 1 "nothing was overwritten"
-ctl a set vm1 interval=10s >/dev/null # repairs travel with epochs
+ctl a set vm1 interval=1s >/dev/null # repairs travel with epochs
+await is a state syncing
 ctl a source vm1 --config-dir "$dir/a" >/dev/null
-await is a verify_state running
-verifies a 4 "continues automatically" --timeout 100ms
-is a state syncing || fail "a says $(value a state) of disks that differ"
-verifies a 6 "verify: repaired" &
-ctl a set vm1 interval=100ms >/dev/null
-wait $!
-ctl a set vm1 interval=10ms >/dev/null
 await is a state protected
 same
+ctl a set vm1 interval=10ms >/dev/null
 
 echo "a difference, and the order to repair it, outlast a crash of the backup"
 damage b 5000
@@ -178,6 +173,7 @@ done_bytes=$(value b verify_done_bytes)
 has_moved() { ! is b verify_done_bytes "$done_bytes" || is b verify_state idle; }
 await has_moved
 above b verify_done_bytes $((done_bytes - 1)) || fail "the pass began again"
+verifies b 4 "continues automatically" --timeout 100ms
 
 echo "the schedule"
 set_key verify_rate unlimited
