@@ -235,6 +235,7 @@ struct instance {
 	uint64_t idle_ms;      /* for which that has waited for nothing */
 	bool slow_monitor;     /* the next one times out */
 	bool loss_shows;       /* the oracle's: before its boot, see could_know_of_loss() */
+	uint64_t struck_ms;    /* when a fault last took its copy */
 	bool has_foreign_data; /* the oracle's: its image is not this VM's, and nobody gave it up */
 	bool is_ordered;       /* the oracle's: the plan that it follows shuts the VM down */
 	unsigned int failed_promotions; /* in a row */
@@ -251,10 +252,9 @@ struct sim_vm {
 	uint64_t seen, struck_ms, served_ms;
 	uint64_t region[REGIONS]; /* the last acknowledged write to each */
 	uint64_t backable_ms;	  /* for which its lone guest could have had a backup */
-	const struct instance *struck;
-	uint64_t promised_ms; /* the primary died then, while its status said "protected" */
-	bool unnoticed;	      /* that status could not show an earlier fault yet */
-	bool destroyed;	      /* a fault has taken the only disks with all writes */
+	uint64_t promised_ms;	  /* the primary died then, while its status said "protected" */
+	bool unnoticed;		  /* that status could not show an earlier fault yet */
+	bool destroyed;		  /* a fault has taken the only disks with all writes */
 	bool lives, may_lose_writes, was_shut_down;
 };
 

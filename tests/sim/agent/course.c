@@ -235,12 +235,22 @@ static bool fencing_fails(void)
 	return false;
 }
 
+static bool a_state_dir_hangs(void)
+{
+	EACH_NODE(n)
+		if (!state_dir_responds(n))
+			return true;
+	return false;
+}
+
+/* With batch-limit=1, a fencing or a start that lasts until its timeout leaves no turn to a promotion.
+ * The guest must serve all the same. */
 static void await_the_best(struct task *t)
 {
 	pause_ms(t, 40 * SECOND);
 	if (await(t, makes_the_best_of_it, NULL, RECOVERY_MS) || t->killed)
 		return;
-	if (world.batch_limit == 1 && fencing_fails())
+	if (world.batch_limit == 1 && (fencing_fails() || a_state_dir_hangs()))
 		counts->one_action++;
 	else
 		violate("stuck: a guest is not promoted, or lacks a backup that it could have");
@@ -272,10 +282,7 @@ static bool starts_block_pacemaker(void)
 	bool few_turns = world.vms > world.node_limit ||
 			 (world.batch_limit != 0 && world.vms > world.batch_limit);
 
-	EACH_NODE(n)
-		if (!state_dir_responds(n) && few_turns && !world.witnesses)
-			return true;
-	return false;
+	return a_state_dir_hangs() && few_turns && !world.witnesses;
 }
 
 /* One host's storage or QEMU is in trouble.  That needs neither witnesses nor a third host. */

@@ -94,12 +94,12 @@ static bool is_visibly_older(const struct instance *i, const struct instance *th
 	return images_are_usable(than) && last_write(than) > last_write(i) + 2 * SECOND / TICK_MS;
 }
 
-/* Its remusd could answer. */
+/* Its remusd could answer: a host that has not joined the cluster yet has none. */
 static bool reaches(const struct instance *i, const struct instance *other)
 {
 	return connects(RING, i->node, other->node) &&
 	       connects(REPLICATION, i->node, other->node) && drives_work(other->node) &&
-	       !other->node->leaving;
+	       !other->node->leaving && other->node->part == i->node->part;
 }
 
 static struct ticket clusters_ticket(const struct instance *i)
@@ -269,10 +269,8 @@ void oracle_copy_ended(struct instance *i, enum cause cause)
 	uint64_t *count;
 
 	if (cause == BY_FAULT || cause == BY_WATCHDOG || cause == BY_LATE_FENCING ||
-	    cause == BY_OVERTAKEN_FENCING) {
-		v->struck_ms = world.now_ms;
-		v->struck = i;
-	}
+	    cause == BY_OVERTAKEN_FENCING)
+		v->struck_ms = i->struck_ms = world.now_ms;
 	if (!v->lives ||
 	    (find_copy(v) != NULL && !(cause == BY_SHUTDOWN && was_suspended_alone(i))))
 		return;
@@ -392,11 +390,12 @@ static void watch_service(struct sim_vm *v)
 /* The ticket's holder has died before clients saw anything of it, which no other node can know. */
 static void watch_ticket(struct sim_vm *v)
 {
-	if (v->lives && v->struck != NULL && world.now_ms <= v->struck_ms + TICK_MS &&
-	    !is_kept(v->struck) && witnesses_grant_alone(v->struck)) {
-		counts->voided++;
-		v->lives = false;
-	}
+	EACH_INSTANCE(i, v)
+		if (v->lives && i->struck_ms != 0 && world.now_ms <= i->struck_ms + TICK_MS &&
+		    !is_kept(i) && witnesses_grant_alone(i)) {
+			counts->voided++;
+			v->lives = false;
+		}
 }
 
 /* With batch-limit=1 no instance starts beside a fencing. */
