@@ -130,7 +130,8 @@ static int clear_landmarks(struct store *s, const struct run *r)
 	pthread_mutex_unlock(&s->marks.lock);
 	pthread_rwlock_unlock(&s->epochs.lock);
 	pthread_mutex_unlock(&s->disks.lock);
-	s->refused[r->disk] = rc;
+	if (rc != 0)
+		s->refused[r->disk] = rc;
 	return rc;
 }
 

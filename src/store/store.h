@@ -138,6 +138,8 @@ int store_snapshot(struct store *s, const struct store_image *image, unsigned in
 
 /* The nodes are known to differ, and nobody has said which is right. */
 [[nodiscard]] bool store_is_disputed(struct store *s);
+/* A unit has lost its hash, and awaits its repair. */
+[[nodiscard]] bool store_knows_damage(struct store *s);
 /* Reads a disk from *at to `end`, and advances *at.  -EBADMSG: the unit at *at has lost its hash,
  * which is on record for a repair, or for an order; or the disk's error. */
 [[nodiscard]] int store_check_hashes(struct store *s, unsigned int disk, uint64_t *at, uint64_t end);

@@ -63,7 +63,7 @@ down a b
 serve b
 run a snapshot "$dir/saved"
 rots a 25064
-refuses "has changed at byte 25624576.*its backup" a snapshot "$dir/damaged"
+refuses "has changed at byte 25624576.*other node" a snapshot "$dir/damaged"
 [ ! -e "$dir/damaged" ] || fail "$step: the file is there"
 run a snapshot "$dir/damaged" --stale
 
@@ -74,6 +74,14 @@ run b source --without a
 boots b
 protects b
 is_good && reads b 25064k 4k || fail "$step: the damage has stayed"
+
+begin "--stale does not take damage that nobody has heard of"
+hashed_pair
+run a demote --end
+down a b
+rots a 25064
+refuses "has changed at byte 25624576" a snapshot "$dir/unheard" --stale
+run a snapshot "$dir/unheard" --stale
 
 begin "hashes that cannot be read raise an alert, and stop no read"
 hashed_pair

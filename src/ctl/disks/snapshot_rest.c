@@ -74,7 +74,7 @@ static int check_hashes(const struct source *s, struct store *store, const struc
 			err, err_bytes, rc,
 			"%s on %s has changed at byte %" PRIu64
 			" since the guest wrote it: check that drive; "
-			"on the node that was its backup, --stale saves that node's own disks",
+			"--stale now saves it as it is; on the VM's other node, it saves that node's own disks",
 			path, s->cfg->listed[node_self(s->cfg)].name, at);
 	if (rc < 0)
 		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
@@ -107,6 +107,7 @@ static int settle_disks(struct source *s, char *err, size_t err_bytes)
 {
 	struct disk_summary found;
 	struct own_store o;
+	bool is_ordered;
 	int rc, lock;
 
 	if (s->cfg->shared || (access(state_path(s, o.state), F_OK) < 0 && errno == ENOENT))
@@ -117,9 +118,12 @@ static int settle_disks(struct source *s, char *err, size_t err_bytes)
 	rc = check_found(s, &found, err, err_bytes);
 	if (rc == 0 && !s->ctl->stale && store_is_disputed(o.s))
 		rc = set_err(err, err_bytes, -ESTALE, DISKS_DISPUTED);
+	/* --stale takes only such damage as is on record. */
+	is_ordered = s->ctl->stale && (found.condition >= DISKS_LOST || store_is_disputed(o.s) ||
+				       store_knows_damage(o.s));
 	for (unsigned int i = 0; rc == 0 && i < s->v->n; i++) {
 		s->bytes[i] = store_disk_bytes(o.s, (unsigned int)s->v->of[i].disk->number);
-		if (!s->ctl->stale)
+		if (!is_ordered)
 			rc = check_hashes(s, o.s, &s->v->of[i], err, err_bytes);
 	}
 	store_close(o.s);

@@ -145,9 +145,10 @@ int store_sizes_keep(struct store *s)
 	return rc;
 }
 
-int store_sizes_follow(struct store *s, unsigned int disk, uint64_t bytes, bool is_foreign)
+int store_sizes_follow(struct store *s, unsigned int disk, uint64_t bytes, enum rest_of_disk rest)
 {
-	if (bytes < s->disk[disk].bytes && !is_foreign && noted(s, disk) != 0)
+	if (bytes < s->disk[disk].bytes &&
+	    (rest == REST_OF_GUEST || (rest == REST_UNUSED && noted(s, disk) != 0)))
 		return 0;
 	return store_sizes_note(s, disk, s->sizes.capacity[disk], bytes);
 }

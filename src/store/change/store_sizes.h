@@ -47,10 +47,16 @@ struct store_sizes {
 /* The disks keep the sizes that they have now.  A part that was hidden counts as dirty.  `disks` is
  * held, and no write goes through. */
 [[nodiscard]] int store_sizes_keep(struct store *s);
+/* What a backup's disk has beyond the primary's size. */
+enum rest_of_disk {
+	REST_FOREIGN,  /* the disk has nothing of the guest's */
+	REST_UNUSED,   /* it is a replica of the primary's disk */
+	REST_OF_GUEST, /* an order has replaced the primary's disk, maybe by a smaller one */
+};
 /* A backup that may be overwritten takes the primary's size, unless an administrator has enlarged
- * the guest's disk here first.  `is_foreign`: the disk has nothing of the guest's. */
+ * the guest's disk here first, or an undo may need the rest. */
 [[nodiscard]] int store_sizes_follow(struct store *s, unsigned int disk, uint64_t bytes,
-				     bool is_foreign);
+				     enum rest_of_disk rest);
 /* The next store would serve another size. */
 [[nodiscard]] bool store_sizes_changed(struct store *s);
 

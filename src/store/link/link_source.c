@@ -372,13 +372,16 @@ static int take_sizes(struct link *l, const struct link_source *x, const struct 
 	bool grown = false;
 	int rc = w->nrows == s->config.disks ? judge_offer(l, x, &ours, &permit) : -EBADMSG;
 	const uint32_t foreign = disks_unknown(&ours) | ~ours.content;
+	const enum rest_of_disk rest =
+		ours.lineage.named_ms == x->theirs.lineage.named_ms ? REST_UNUSED : REST_OF_GUEST;
 
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++) {
 		if (row(w, i) % DISK_SECTOR != 0 || (row(w, i) != 0) != store_has_disk(s, i))
 			return -EBADMSG;
 		grown |= row(w, i) > s->disk[i].bytes;
 		if (row(w, i) <= s->sizes.capacity[i]) {
-			rc = store_sizes_follow(s, i, row(w, i), (foreign >> i & 1) != 0);
+			rc = store_sizes_follow(s, i, row(w, i),
+						(foreign >> i & 1) != 0 ? REST_FOREIGN : rest);
 			if (rc != 0)
 				return link_fail(l, rc, "%s/sizes: %s", s->config.state,
 						 strerror(-rc));

@@ -140,19 +140,31 @@ int verify_find_damage(struct store *s, unsigned int disk, uint64_t *at, uint64_
 }
 
 /* Where another program may have written unseen, the next boot would void the hashes, and so forget which
- * node is wrong.  Such disks wait for an order instead.  After a failure to save that, the next
- * verification finds the difference. */
+ * node is wrong.  Such disks wait for an order instead. */
 int store_check_hashes(struct store *s, unsigned int disk, uint64_t *at, uint64_t end)
 {
-	const int rc = verify_find_damage(s, disk, at, end);
+	int rc = verify_find_damage(s, disk, at, end);
 
 	if (rc != -EBADMSG)
 		return rc;
 	if (!verify_is_current(s))
-		(void)guard_distrust(s->guard);
-	else if (note_damaged(s, disk, *at))
-		(void)verify_save(s);
-	return rc;
+		rc = guard_distrust(s->guard);
+	else
+		rc = note_damaged(s, disk, *at) ? verify_save(s) : 0;
+	return rc != 0 ? rc : -EBADMSG;
+}
+
+bool store_knows_damage(struct store *s)
+{
+	struct verifier *v = s->verifier;
+	bool knows;
+
+	if (v == nullptr)
+		return false;
+	pthread_mutex_lock(&v->mutex);
+	knows = v->state.damaged != 0;
+	pthread_mutex_unlock(&v->mutex);
+	return knows;
 }
 
 bool store_is_disputed(struct store *s)
