@@ -36,10 +36,17 @@ src_remusctl_SOURCES = \
 	src/ctl/remote/remote_files.c \
 	src/ctl/remote/remote_history.c \
 	src/ctl/remote/remote_provide.c \
-	src/ctl/remote/remote_domains.c \
+	src/ctl/remote/remote_disks.h \
+	src/ctl/disks/disk_verify.h \
 	src/ctl/remote/remote_host.c \
 	src/ctl/remote/remote_restore.c \
-	src/ctl/remote/remote_snapshot.c \
+	src/ctl/node/message.c \
+	src/ctl/node/message.h \
+	src/ctl/node/node_basics.c \
+	src/ctl/node/node_basics.h \
+	src/ctl/node/operations.c \
+	src/ctl/node/operations.h \
+	src/ctl/node/remusd_replies.h \
 	src/ctl/remote/remote_source.c \
 	src/ctl/remote/standing.c \
 	src/ctl/remote/standing.h \

@@ -183,8 +183,6 @@ enum ctl_exit ctl_edit(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_remove(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_restart(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes);
-/* Does remus-node(8) run for this directory? */
-bool ctl_is_served(const char *config_dir);
 
 /* ---- remusctl_devices.c ---- */
 
@@ -196,10 +194,6 @@ enum ctl_exit ctl_eject(const struct ctl *ctl, char *err, size_t err_bytes);
 /* ---- remusctl_snapshot.c ---- */
 
 enum ctl_exit ctl_snapshot(const struct ctl *ctl, char *err, size_t err_bytes);
-/* Of this node's current disks, into files that are open. */
-struct images;
-enum ctl_exit ctl_snapshot_into(const struct ctl *ctl, struct vm_config *cfg,
-				struct images *v, char *err, size_t err_bytes);
 
 /* ---- remusctl_resize.c ---- */
 

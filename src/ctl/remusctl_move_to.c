@@ -147,20 +147,20 @@ static enum ctl_exit check_target(struct move *m)
 	struct node_group *g;
 	enum ctl_exit x = node_group_open(&g, &m->ctl, GROUP_LOOK, NULL, m->err, m->err_bytes);
 	struct node_member *to = x == CTL_DONE ? node_group_member(g, m->to) : NULL;
-	json_t *r = NULL, *problem;
+	MESSAGE_AUTO struct check_reply r = {};
+	json_t *problem;
 
 	if (to != NULL && !m->to_backup)
-		x = node_group_call(g, to, json_pack("{s:s}", "op", "check"), &r, m->err,
+		x = node_group_call(g, to, op_check(&(struct check_request){}, &r), m->err,
 				    m->err_bytes);
 	else if (x == CTL_DONE && to == NULL)
 		x = REFUSE(
 			m,
 			"%s is not one of its nodes, or does not answer: see 'remusctl check %s'",
 			m->to, m->ctl.vm);
-	problem = json_array_get(json_object_get(r, "problems"), 0);
+	problem = json_array_get(r.problems, 0);
 	if (json_is_string(problem))
 		x = REFUSE(m, "%s cannot run it: %s", m->to, json_string_value(problem));
-	json_decref(r);
 	node_group_close(g);
 	return x;
 }
@@ -177,9 +177,9 @@ static enum ctl_exit ask(struct move *m, json_t **status)
 
 static bool step_is_done(struct move *m, const json_t *s)
 {
-	if (strcmp(show_str(s, "node"), m->to) != 0)
+	if (strcmp(remusd_status_of(s).node, m->to) != 0)
 		return !m->promotes && status_view(s).is_protected &&
-		       strcmp(show_str(s, "peer"), m->to) == 0;
+		       strcmp(remusd_status_of(s).peer, m->to) == 0;
 	return target_is(m, NODES_PROMOTED);
 }
 
@@ -191,8 +191,8 @@ static bool is_disabled(struct move *m)
 /* Only an administrator can end that. */
 static bool disks_conflict(const struct move *m, const json_t *s)
 {
-	return !m->promotes && strcmp(show_str(s, "peer"), m->to) == 0 &&
-	       *show_str(s, "disks_conflict") != '\0';
+	return !m->promotes && strcmp(remusd_status_of(s).peer, m->to) == 0 &&
+	       *remusd_status_of(s).disks_conflict != '\0';
 }
 
 /* No node reports the guest in the middle of a switchover. */
@@ -218,7 +218,8 @@ static enum ctl_exit await_step(struct move *m)
 			rc = set_err(m->err, m->err_bytes, -ECANCELED,
 				     "it was disabled meanwhile, and is not moved");
 		progress_show(&line, s);
-		left = show_num(s, "sync_done_pages") + show_num(s, "disks_differ_bytes");
+		left = (long long)remusd_status_of(s).sync_done_pages +
+		       (long long)remusd_status_of(s).disks_differ_bytes;
 		if (end_ms == 0 || (left != before && status_view(s).link_up &&
 				    status_view(s).state == SEEN_SYNCING && !status_view(s).unfit))
 			end_ms = now_boot_ms() + (uint64_t)m->ctl.timeout_ms;
@@ -228,7 +229,7 @@ static enum ctl_exit await_step(struct move *m)
 	show_summary(s, summary, sizeof(summary));
 	if (rc == 0 && !done && s != NULL)
 		(void)REFUSE(m, "%s has not become its %s; on %s it is %s: see 'pcs status'", m->to,
-			     m->promotes ? "primary" : "backup", show_str(s, "node"), summary);
+			     m->promotes ? "primary" : "backup", remusd_status_of(s).node, summary);
 	json_decref(s);
 	return done ? CTL_DONE : CTL_REFUSED;
 }
@@ -282,23 +283,24 @@ static enum ctl_exit move_from(struct move *m, const json_t *status)
 {
 	enum ctl_exit x = CTL_DONE;
 
-	snprintf(m->from, sizeof(m->from), "%s", show_str(status, "node"));
+	snprintf(m->from, sizeof(m->from), "%s", remusd_status_of(status).node);
 	if (status_view(status).link_up)
-		snprintf(m->former, sizeof(m->former), "%s", show_str(status, "peer"));
-	m->to_backup = strcmp(show_str(status, "peer"), m->to) == 0 && status_view(status).link_up;
+		snprintf(m->former, sizeof(m->former), "%s", remusd_status_of(status).peer);
+	m->to_backup = strcmp(remusd_status_of(status).peer, m->to) == 0 &&
+		       status_view(status).link_up;
 	if (status_view(status).protection_off)
 		return REFUSE(m, "protection is switched off: run 'remusctl protect %s --on' first",
 			      m->ctl.vm);
 	if (!vm_name_ok(m->from) || !status_view(status).runs_guest)
 		return REFUSE(m, "the guest does not run: see 'remusctl status %s'", m->ctl.vm);
-	if (m->clone[0] == '\0' && strcmp(show_str(status, "peer"), m->to) == 0)
+	if (m->clone[0] == '\0' && strcmp(remusd_status_of(status).peer, m->to) == 0)
 		return ctl_move(&m->ctl, m->err, m->err_bytes);
 	if (strcmp(m->from, m->to) != 0)
 		x = m->clone[0] != '\0' ?
 			    by_pacemaker(m) :
 			    REFUSE(m,
 				   "without Pacemaker it can move only to its backup, %s: see pair in remus.conf(5)",
-				   show_str(status, "peer"));
+				   remusd_status_of(status).peer);
 	if (x != CTL_DONE)
 		return x;
 	if (!m->ctl.json)

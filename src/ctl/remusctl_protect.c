@@ -5,12 +5,13 @@
 #include <time.h>
 
 #include "remusctl.h"
+#include "remusd_replies.h"
 #include "util.h"
 
 /* 0: done; -EAGAIN: not yet, with a line; else it has failed. */
 static int judge_off(const json_t *status, char *err, size_t err_bytes)
 {
-	const char *vm = show_str(status, "vm");
+	const char *vm = remusd_status_of(status).vm;
 	char summary[256];
 
 	show_summary(status, summary, sizeof(summary));
@@ -49,7 +50,7 @@ static enum ctl_exit switch_off(const struct ctl *ctl, char *err, size_t err_byt
 		ctl_print_json(s);
 	else if (x == CTL_DONE && !ctl->quiet)
 		printf("%s: protect: done: off; %s cannot take over until 'remusctl protect %s --on'\n",
-		       ctl->vm, show_str(s, "peer"), ctl->vm);
+		       ctl->vm, remusd_status_of(s).peer, ctl->vm);
 	json_decref(s);
 	return x;
 }

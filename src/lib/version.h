@@ -9,6 +9,8 @@
 #define REMUS_VERSION_H
 
 #define VERSION_MAX 64 /* bytes, without the NUL */
+#define VERSION_TOO_OLD \
+	"is older than version 0.5.0: upgrade it by way of 0.5.0; see remus-upgrade(7)"
 
 /* Letters, digits and ".+~" only: it needs no quoting in JSON or in a label. */
 extern const char remus_version[];

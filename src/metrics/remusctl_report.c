@@ -10,6 +10,7 @@
 
 #include "config_value.h"
 #include "node_group.h"
+#include "remote.h"
 #include "report.h"
 #include "standing.h"
 #include "util.h"
@@ -203,15 +204,14 @@ static enum ctl_exit write_page(const struct options *o, const struct report *r,
 static bool take_member(struct node_group *g, struct node_member *m, struct report *r)
 {
 	char why[512] = "a node sent an invalid history";
-	json_t *reply = NULL, *part;
-	bool good = node_group_call(g, m, json_pack("{s:s}", "op", "history"), &reply, why,
-				    sizeof(why)) == CTL_DONE;
+	MESSAGE_AUTO struct history_reply reply = {};
+	bool good = node_group_call(g, m, op_history(NULL, &reply), why, sizeof(why)) == CTL_DONE;
+	json_t *part;
 	size_t i;
 
 	r->nodes = m->node.name;
-	json_array_foreach(json_object_get(reply, "replies"), i, part)
+	json_array_foreach(reply.replies, i, part)
 		good = good && report_take(r, part) == 0;
-	json_decref(reply);
 	if (!good)
 		ctl_warn("the report lacks %s: %s", m->node.name, why);
 	return good;

@@ -55,7 +55,7 @@ static enum ctl_exit until_done(const struct job *j, const char *node, const cha
 		if (flag != NULL)
 			json_object_set_new(request, flag, json_true());
 		x = config_change_ask(j->change, node, request, &reply, j->err, j->err_bytes);
-		done = json_is_true(json_object_get(reply, "done"));
+		done = remusd_reply_of(reply).done;
 		json_decref(reply);
 		if (x != CTL_DONE || done)
 			return x;

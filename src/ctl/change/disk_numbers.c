@@ -47,18 +47,16 @@ static uint32_t former_numbers(const struct vm_config *c, const struct vm_config
 		numbers |= vm_config_stored(before, number) != NULL ? BIT(number) : 0;
 	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
 		char why[PATH_MAX + 200];
-		json_t *reply = NULL;
+		MESSAGE_AUTO struct disk_numbers_reply reply = {};
 
-		if (m->serves_disks &&
-		    node_group_call(g, m, json_pack("{s:s}", "op", "disk-numbers"), &reply, why,
-				    sizeof(why)) != CTL_DONE &&
+		if (node_group_call(g, m, op_disk_numbers(NULL, &reply), why, sizeof(why)) !=
+			    CTL_DONE &&
 		    has_new_disk(c, before))
 			ctl_warn(
 				"%s does not say which disks it has had (%s): if one was removed since "
 				"the last boot, the next may wait for 'remusctl source %s'",
 				m->node.name, why, before->name);
-		numbers |= (uint32_t)show_num(reply, "numbers");
-		json_decref(reply);
+		numbers |= (uint32_t)reply.numbers;
 	}
 	return numbers;
 }

@@ -7,6 +7,9 @@
 #include <sys/stat.h>
 
 #include "config_value.h"
+#include "disk_image.h"
+#include "disk_traits.h"
+#include "node_allow.h"
 #include "qemu_uefi.h"
 #include "restore.h"
 #include "tpm_image.h"
@@ -41,42 +44,87 @@ int new_disks_take_sizes(struct new_disks *n, char *text, const char *path, char
 
 /* ---- what the nodes have ---- */
 
-static void add_image(struct new_disk_state *f, const char *node, const json_t *image)
+/* A volume would take too long to read, so one that begins with zeroes stays in doubt. */
+static json_t *describe_image(const struct vm_disk *d, const char *path)
 {
-	if (!json_is_object(image))
+	struct found_image found = {};
+	struct workplace scratch;
+	struct disk_image image;
+	char ignored[8]; /* the disk then stays in doubt */
+	struct stat st;
+
+	if (lstat(path, &st) < 0 && errno == ENOENT)
+		return json_null();
+	if (disk_image_peek(path, &image) < 0)
+		return json_object();
+	found.bytes = image.bytes;
+	if (!(image.device && image.blank) &&
+	    workplace_open(&scratch, NULL, ignored, sizeof(ignored)) == 0) {
+		found.blank = disk_has_no_data(path, d->format == VM_DISK_QCOW2, scratch.path) ?
+				      MAYBE_YES :
+				      MAYBE_NO;
+		workplace_close(&scratch);
+	}
+	return found_image_json(&found);
+}
+
+/* The operation prepare reports it. */
+static void ignore_refusal(void *, const char *)
+{
+}
+
+static int serve_images(struct node_call *c, const struct images_request *q, struct images_reply *r)
+{
+	const struct vm_config *trusted[NODE_TRUSTED] = { c->conf.cfg, c->next.cfg };
+	struct config_doc doc = { 0 };
+	int self = -1,
+	    rc = config_doc_copy(&doc, c->files->vm, c->files->conf, q->conf, NODE_ERR(c));
+
+	r->images = message_own(r, json_array());
+	if (doc.cfg != NULL &&
+	    (c->session->owner || c->session->of_cluster ||
+	     node_allow(c->files, trusted, NULL, doc.cfg, ignore_refusal, NULL) == 0))
+		self = node_self(doc.cfg);
+	for (unsigned int i = 0; self >= 0 && i < doc.cfg->disks; i++) {
+		const struct vm_disk *d = &doc.cfg->disk[i];
+
+		json_array_append_new(
+			r->images, (q->disks >> i & 1) == 0 ?
+					   json_null() :
+					   describe_image(d, vm_disk_path(d, (unsigned int)self)));
+	}
+	config_doc_free(&doc);
+	return rc;
+}
+NODE_DEFINE(images, "images", nullptr, 0);
+
+static void add_image(struct new_disk_state *f, const char *node, struct found_image image)
+{
+	if (!image.head.is_set)
 		return;
 	if (f->exists_on == NULL) {
 		f->exists_on = node;
-		f->bytes = (uint64_t)show_num(image, "bytes");
+		f->bytes = image.bytes;
 	}
-	if (f->data_on == NULL && json_is_false(json_object_get(image, "blank")))
+	if (f->data_on == NULL && image.blank == MAYBE_NO)
 		f->data_on = node;
-	f->is_doubtful |= json_object_get(image, "blank") == NULL;
+	f->is_doubtful |= image.blank == MAYBE_UNKNOWN;
 }
 
 /* `disks` has a bit for each index to look at. */
 static int survey(struct node_group *g, const struct config_doc *doc, uint32_t disks,
 		  struct new_disk_state found[VM_DISKS_MAX], char *err, size_t err_bytes)
 {
-	for (struct node_member *m = g->member; disks != 0 && m < g->member + g->members; m++) {
-		json_t *reply = NULL;
-		enum ctl_exit x = CTL_DONE;
+	const struct images_request q = { .conf = doc->text, .disks = disks };
 
-		if (m->creates_disks)
-			x = node_group_call(g, m,
-					    json_pack("{s:s, s:o, s:I}", "op", "images", "conf",
-						      config_doc_pack_text(doc->text), "disks",
-						      (json_int_t)disks),
-					    &reply, err, err_bytes);
-		for (unsigned int i = 0; i < doc->cfg->disks; i++) {
-			add_image(&found[i], m->node.name,
-				  json_array_get(json_object_get(reply, "images"), i));
-			if (!m->creates_disks)
-				found[i].silent = m->node.name;
-		}
-		json_decref(reply);
-		if (x != CTL_DONE)
+	for (struct node_member *m = g->member; disks != 0 && m < g->member + g->members; m++) {
+		MESSAGE_AUTO struct images_reply r = {};
+
+		if (node_group_call(g, m, op_images(&q, &r), err, err_bytes) != CTL_DONE)
 			return -EIO;
+		for (unsigned int i = 0; i < doc->cfg->disks; i++)
+			add_image(&found[i], m->node.name,
+				  found_image_of(json_array_get(r.images, i)));
 	}
 	return 0;
 }
@@ -126,8 +174,7 @@ static uint64_t variables_bytes(const struct vm_config *c)
 }
 
 /* Why the command cannot create this disk, and the next step; NULL: it can. */
-static const char *obstacle(const struct plan *p, const struct vm_disk *d,
-			    const struct new_disk_state *f, char *buf, size_t bytes)
+static const char *obstacle(const struct plan *p, const struct vm_disk *d)
 {
 	if (d->readonly)
 		return "it is read-only: copy the image to all nodes";
@@ -139,10 +186,7 @@ static const char *obstacle(const struct plan *p, const struct vm_disk *d,
 		return "a new file needs all nodes: leave out --without";
 	if (d->bus == VM_DISK_FLASH && variables_bytes(p->wanted) == 0)
 		return "this host has no initial variables for the firmware: see firmware in remus.conf(5)";
-	if (f->silent == NULL)
-		return NULL;
-	snprintf(buf, bytes, "%s has a version before 0.5.0: upgrade it", f->silent);
-	return buf;
+	return NULL;
 }
 
 static int create(const struct plan *p, const struct vm_disk *d, uint64_t bytes)
@@ -152,9 +196,9 @@ static int create(const struct plan *p, const struct vm_disk *d, uint64_t bytes)
 	if (d->bus == VM_DISK_FLASH && former != NULL)
 		note(p, "the UEFI variables begin anew, without the boot entries in %s",
 		     former->path_on[0]);
-	if (json_array_append_new(p->n->create,
-				  json_pack("{s:i, s:I}", "disk", (int)(d - p->wanted->disk),
-					    "bytes", (json_int_t)bytes)) < 0)
+	if (json_array_append_new(p->n->create, blank_wish_json(&(struct blank_wish){
+							.disk = (uint64_t)(d - p->wanted->disk),
+							.bytes = (int64_t)bytes })) < 0)
 		return set_err(p->err, p->err_bytes, -ENOMEM, "out of memory");
 	return 0;
 }
@@ -166,7 +210,7 @@ static int plan_sized(const struct plan *p, const struct vm_disk *d, const struc
 		      uint64_t bytes)
 {
 	const char *path = d->path_on[0], *why;
-	char buf[200], size[24];
+	char size[24];
 
 	if (d->bus == VM_DISK_FLASH)
 		return REFUSE(p, "%s gets its size from the firmware: leave out size=", path);
@@ -178,7 +222,7 @@ static int plan_sized(const struct plan *p, const struct vm_disk *d, const struc
 			"%s is a disk of the VM already, and size= only creates one: leave it out, and see 'remusctl resize %s %s'",
 			path, p->wanted->name, size_str(bytes, size));
 	}
-	why = obstacle(p, d, f, buf, sizeof(buf));
+	why = obstacle(p, d);
 	if (why != NULL)
 		return REFUSE(p, "cannot create %s: %s", path, why);
 	if (f->exists_on != NULL)
@@ -190,12 +234,10 @@ static int plan_sized(const struct plan *p, const struct vm_disk *d, const struc
 }
 
 /* Whatever is not created here, each node's check judges as a missing file. */
-static int plan_missing(const struct plan *p, const struct vm_disk *d,
-			const struct new_disk_state *f)
+static int plan_missing(const struct plan *p, const struct vm_disk *d)
 {
 	const struct vm_disk *tpm = p->now == NULL ? NULL : vm_config_tpm(p->now);
-	char buf[200];
-	const char *why = obstacle(p, d, f, buf, sizeof(buf));
+	const char *why = obstacle(p, d);
 
 	if (vm_bus_is_drive(d->bus)) {
 		if (why == NULL && strncmp(d->path_on[0], "/dev/", 5) != 0)
@@ -222,7 +264,7 @@ static void note_existing(const struct plan *p, const struct vm_disk *d,
 		note(p,
 		     "%s has data on %s, so the next boot waits for 'remusctl source %s': see remus-disks(7)",
 		     d->path_on[0], f->data_on, p->wanted->name);
-	else if (f->data_on != NULL || f->is_doubtful || f->silent != NULL || p->group->absent > 0)
+	else if (f->data_on != NULL || f->is_doubtful || p->group->absent > 0)
 		note(p,
 		     "unless %s is blank, the next boot may wait for 'remusctl source %s': see remus-disks(7)",
 		     d->path_on[0], p->wanted->name);
@@ -234,7 +276,7 @@ static int plan_disk(const struct plan *p, const struct vm_disk *d, const struct
 
 	if (size != 0)
 		return plan_sized(p, d, f, size);
-	return f->exists_on == NULL ? plan_missing(p, d, f) : 0;
+	return f->exists_on == NULL ? plan_missing(p, d) : 0;
 }
 
 int new_disks_plan(struct new_disks *n, struct node_group *g, const struct config_doc *wanted,

@@ -4,7 +4,7 @@
  *
  * A line asks for a file by size=, or by bus=flash or bus=tpm with a path that exists on no node.  The
  * files are blank on all nodes, so the next boot needs no source.  size= is an order to the command, and
- * is cut from the text: it would be untrue after a resize, and 0.4.0 does not know it.
+ * is cut from the text: it would be untrue after a resize.
  *
  * Each int is 0, or -errno with a line.
  */
@@ -13,9 +13,16 @@
 
 #include "config_plan.h"
 
+/* For each disk of `conf` that has a bit in `disks` and exists here; else null.  A caller that may not set
+ * those paths learns nothing. */
+MESSAGE(found_image, (COUNT, bytes, OPTIONAL, INT64_MAX), (MAYBE, blank, OPTIONAL));
+MESSAGE(images_request, (PACKED, conf, NEEDED), (COUNT, disks, NEEDED, UINT32_MAX));
+MESSAGE(images_reply, (LIST, images, NEEDED, found_image));
+NODE_DECLARE(images, images_request, images_reply);
+
 /* Of one disk.  Each name is that of the first such node, or NULL. */
 struct new_disk_state {
-	const char *exists_on, *data_on, *silent;
+	const char *exists_on, *data_on;
 	uint64_t bytes;	  /* on exists_on */
 	bool is_doubtful; /* a node cannot tell whether it is blank */
 };

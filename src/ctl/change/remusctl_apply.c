@@ -169,11 +169,11 @@ static void list_created(struct apply *a)
 	size_t i;
 
 	json_array_foreach(a->new_disks.create, i, one) {
-		const struct vm_disk *d = &a->wanted.cfg->disk[show_num(one, "disk")];
+		const struct vm_disk *d = &a->wanted.cfg->disk[blank_wish_of(one).disk];
 
 		json_array_append_new(a->created,
 				      json_pack("{s:o, s:I}", "path", clean_string(d->path_on[0]),
-						"bytes", (json_int_t)show_num(one, "bytes")));
+						"bytes", (json_int_t)blank_wish_of(one).bytes));
 	}
 }
 
@@ -317,7 +317,7 @@ static int plan_disks(struct apply *a, const struct node_member *base, char *err
 	if (rc < 0 || base == NULL)
 		return rc;
 	json_array_foreach(a->new_disks.create, i, one)
-		created |= UINT32_C(1) << show_num(one, "disk");
+		created |= UINT32_C(1) << blank_wish_of(one).disk;
 	rc = disk_numbers_keep(&a->wanted, base->conf.cfg, created, a->group, err, err_bytes);
 	if (rc == 0)
 		new_disks_note_data(&a->new_disks, a->group, a->wanted.cfg, base->conf.cfg);

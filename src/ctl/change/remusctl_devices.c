@@ -235,8 +235,8 @@ static enum ctl_exit until_done(struct job *j, const char *cmd, struct driver_de
 				  (int)dev.index, "name", name_on_primary(j, dev), "ask", ask),
 			&reply, j->err, j->err_bytes);
 
-		done = json_is_true(json_object_get(reply, "done"));
-		snprintf(waits, sizeof(waits), "%s", show_str(reply, "waits"));
+		done = remusd_reply_of(reply).done;
+		snprintf(waits, sizeof(waits), "%s", remusd_reply_of(reply).waits);
 		json_decref(reply);
 		if (x != CTL_DONE || done)
 			return x;

@@ -13,6 +13,7 @@
 #include "config_change.h"
 #include "config_quote.h"
 #include "node_files.h"
+#include "node_key.h"
 #include "remusctl.h"
 #include "util.h"
 
@@ -40,18 +41,16 @@ static enum ctl_exit tell_remusd(struct rekey *r, unsigned int i, const char *ke
 static enum ctl_exit step_on(struct rekey *r, unsigned int i, const char *step,
 			     const struct node_key *key)
 {
-	const char *node = config_change_node(r->change, i);
-	json_t *files = NULL,
-	       *request = json_pack("{s:s, s:s, s:o}", "op", "key", "step", step, "key",
-				    key == NULL ? json_null() :
-						  config_doc_pack(key->data, key->bytes));
-	enum ctl_exit x =
-		config_change_call(r->change, node, request, &files, r->err, r->err_bytes);
+	MESSAGE_AUTO struct key_reply files = {};
+	struct key_request q = { .step = step };
+	enum ctl_exit x;
 
-	r->shared |= json_is_true(json_object_get(files, "shared"));
+	if (key != NULL)
+		q.key = (struct bytes){ key->data, key->bytes };
+	x = config_change_call(r->change, i, op_key(&q, &files), r->err, r->err_bytes);
+	r->shared |= files.shared;
 	if (x == CTL_DONE)
-		x = tell_remusd(r, i, show_str(files, "key_file"), strcmp(step, "look") == 0);
-	json_decref(files);
+		x = tell_remusd(r, i, files.key_file, strcmp(step, "look") == 0);
 	return x;
 }
 

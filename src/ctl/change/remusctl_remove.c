@@ -73,26 +73,23 @@ int ctl_check_stopped(struct node_group *g, struct cluster *c, char *err, size_t
 	return 0;
 }
 
+/* `is_ahead` may be NULL. */
 static enum ctl_exit step(struct removal *r, struct node_member *m, const char *name,
-			  json_t **reply, char *err, size_t err_bytes)
+			  bool *is_ahead, char *err, size_t err_bytes)
 {
-	json_t *own = NULL, *what;
-	enum ctl_exit x = node_group_call(r->group, m,
-					  json_pack("{s:s, s:s, s:I}", "op", "remove", "step", name,
-						    "next_vm_id", (json_int_t)r->next_vm_id),
-					  &own, err, err_bytes);
+	const struct remove_request q = { .step = name, .next_vm_id = r->next_vm_id };
+	MESSAGE_AUTO struct remove_reply reply = {};
+	enum ctl_exit x = node_group_call(r->group, m, op_remove(&q, &reply), err, err_bytes);
 	char clean[PATH_MAX];
 	const char *path;
+	json_t *what;
 
-	json_clean(own);
-	json_object_foreach(json_object_get(own, "left"), path, what)
+	json_object_foreach(reply.left, path, what)
 		json_array_append_new(
 			r->left, json_pack("{s:s, s:s, s:O}", "node", m->node.name, "path",
 					   text_clean(path, clean, sizeof(clean)), "what", what));
-	if (reply != NULL)
-		*reply = own;
-	else
-		json_decref(own);
+	if (is_ahead != NULL)
+		*is_ahead = reply.unwritten;
 	return x;
 }
 
@@ -146,11 +143,8 @@ static enum ctl_exit stop_all(struct removal *r, char *err, size_t err_bytes)
 	bool is_ahead[NODE_GROUP_MAX];
 
 	for (unsigned int i = 0; i < members; i++) {
-		json_t *reply = NULL;
-		enum ctl_exit x = step(r, &g->member[i], "stop", &reply, err, err_bytes);
+		enum ctl_exit x = step(r, &g->member[i], "stop", &is_ahead[i], err, err_bytes);
 
-		is_ahead[i] = json_is_true(json_object_get(reply, "unwritten"));
-		json_decref(reply);
 		if (x != CTL_DONE)
 			return x;
 	}
@@ -165,22 +159,20 @@ static enum ctl_exit stop_all(struct removal *r, char *err, size_t err_bytes)
 enum ctl_exit ctl_ask_disks(struct node_group *g, struct node_member *m, struct export_node *n,
 			    char *err, size_t err_bytes)
 {
-	json_t *r = NULL;
+	MESSAGE_AUTO struct remove_reply r = {};
 	enum ctl_exit x = node_group_call(
-		g, m, json_pack("{s:s, s:s}", "op", "remove", "step", "disks"), &r, err, err_bytes);
+		g, m, op_remove(&(struct remove_request){ .step = "disks" }, &r), err, err_bytes);
 
 	*n = (struct export_node){
 		.name = m->node.name,
-		.unwritten = json_is_true(json_object_get(r, "unwritten")),
+		.unwritten = r.unwritten,
 		.disks.condition = DISKS_NEW,
 	};
-	if (x == CTL_DONE && json_object_get(r, "disks") != NULL &&
-	    disk_summary_from_hex(show_str(r, "disks"), &n->disks) < 0) {
+	if (x == CTL_DONE && r.disks[0] != '\0' && disk_summary_from_hex(r.disks, &n->disks) < 0) {
 		set_err(err, err_bytes, -EBADMSG, "%s sent an invalid summary of its disks",
 			n->name);
 		x = CTL_REFUSED;
 	}
-	json_decref(r);
 	return x;
 }
 
@@ -352,12 +344,11 @@ static int remove_from_cluster(struct removal *r, char *err, size_t err_bytes)
 static enum ctl_exit remove_leftover(struct removal *r, char *err, size_t err_bytes)
 {
 	struct node_member *self = r->group->self;
-	json_t *reply = nullptr;
-	enum ctl_exit x = step(r, self, "stop", &reply, err, err_bytes);
+	bool is_ahead;
+	enum ctl_exit x = step(r, self, "stop", &is_ahead, err, err_bytes);
 
-	if (x == CTL_DONE && json_is_true(json_object_get(reply, "unwritten")))
+	if (x == CTL_DONE && is_ahead)
 		x = refuse_unwritten(r, self, err, err_bytes);
-	json_decref(reply);
 	r->next_vm_id = r->last.vm_id;
 	if (x == CTL_DONE)
 		x = step(r, self, "state", nullptr, err, err_bytes);

@@ -128,7 +128,7 @@ static void note_members(struct restart *r, struct node_group *g)
 
 	r->has_changes = r->is_preserved = false;
 	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
-		const char *why = show_str(node_group_status(g, m), "disks_boot_why");
+		const char *why = remusd_status_of(node_group_status(g, m)).disks_boot_why;
 
 		r->has_changes |= m->next.text != NULL;
 		r->is_preserved |= m->preserved;
@@ -206,19 +206,17 @@ static int check_changes(struct restart *r, struct node_group *g)
 /* A running guest does without a CD, a kernel or a firmware whose file has gone. */
 static int check_boot(struct restart *r, struct node_group *g)
 {
-	json_t *reply = NULL;
+	MESSAGE_AUTO struct check_reply reply = {};
 	const char *problem;
-	int rc = 0;
 
 	if (node_group_call(g, node_group_primary(g),
-			    json_pack("{s:s, s:b}", "op", "check", "next_boot", 1), &reply, r->err,
+			    op_check(&(struct check_request){ .next_boot = true }, &reply), r->err,
 			    r->err_bytes) != CTL_DONE)
-		rc = -EIO;
-	problem = json_string_value(json_array_get(json_object_get(reply, "problems"), 0));
-	if (rc == 0 && problem != NULL)
-		rc = REFUSE(r, "the guest would not boot again on %s: %s", r->node, problem);
-	json_decref(reply);
-	return rc;
+		return -EIO;
+	problem = json_string_value(json_array_get(reply.problems, 0));
+	if (problem != NULL)
+		return REFUSE(r, "the guest would not boot again on %s: %s", r->node, problem);
+	return 0;
 }
 
 static int check_nodes(struct restart *r)

@@ -38,11 +38,6 @@ struct run {
 
 #define FAIL(r, exit, ...) ((enum ctl_exit)set_err((r)->err, (r)->err_bytes, exit, __VA_ARGS__))
 
-static bool flag(const json_t *j, const char *key)
-{
-	return json_is_true(json_object_get(j, key));
-}
-
 static const struct vm_config *config(const struct run *r)
 {
 	return config_change_config(r->change);
@@ -70,7 +65,8 @@ static enum ctl_exit await_all(struct run *r, json_t *request, condition *holds)
 			    x == CTL_NO_ANSWER && config_change_status(r->change, i) == NULL) {
 			x = CTL_DONE; /* one that starts later reads the file */
 			i++;
-		} else if (x == CTL_DONE && (flag(census, "overridden") || now_boot_ms() >= end)) {
+		} else if (x == CTL_DONE &&
+			   (remusd_census_of(census).overridden || now_boot_ms() >= end)) {
 			x = CTL_REFUSED;
 		} else if (x == CTL_DONE) {
 			(void)poll(NULL, 0, POLL_MS);
@@ -89,11 +85,11 @@ static json_t *request(bool take)
 static bool has_taken(struct run *r, const char *node, const json_t *census)
 {
 	FAIL(r, CTL_REFUSED, "%s: %s", node,
-	     flag(census, "overridden") ?
+	     remusd_census_of(census).overridden ?
 		     "the resource's parameter 'witnesses' overrides the configuration: move it "
 		     "there while the VM is stopped" :
 		     "remusd stays busy with the ticket: see 'remusctl status' there");
-	return !flag(census, "overridden") && !flag(census, "busy");
+	return !remusd_census_of(census).overridden && !remusd_census_of(census).busy;
 }
 
 static bool knows_ticket(struct run *r, const char *node, const json_t *census)
@@ -102,7 +98,7 @@ static bool knows_ticket(struct run *r, const char *node, const json_t *census)
 	     "%s has lost its peer, and its ticket may be outdated: see 'remusctl "
 	     "status %s' there",
 	     node, r->ctl->vm);
-	return !flag(census, "apart");
+	return !remusd_census_of(census).apart;
 }
 
 static bool is_left_out(const struct run *r, const char *name)
@@ -119,20 +115,10 @@ static bool is_left_out(const struct run *r, const char *name)
 
 static bool is_settled(struct run *r, const char *node, const json_t *census)
 {
-	json_t *w;
-	size_t i;
-
-	json_array_foreach(json_object_get(census, "witnesses"), i, w) {
-		if (flag(w, "old_version")) {
-			FAIL(r, CTL_REFUSED, "witness %s cannot follow a change: upgrade it",
-			     show_str(w, "name"));
-			return false;
-		}
-	}
 	FAIL(r, CTL_REFUSED,
 	     "%s: no majority of the witnesses decides: see 'remusctl witness %s' there", node,
 	     r->ctl->vm);
-	return !flag(census, "primary") || flag(census, "settled");
+	return !remusd_census_of(census).primary || remusd_census_of(census).settled;
 }
 
 static bool have_come(struct run *r, const char *node, const json_t *census)
@@ -140,13 +126,14 @@ static bool have_come(struct run *r, const char *node, const json_t *census)
 	json_t *w;
 	size_t i;
 
-	json_array_foreach(json_object_get(census, "witnesses"), i, w) {
-		if (witness_list_find(&r->coming, show_str(w, "name")) < 0 ||
-		    flag(w, flag(census, "primary") ? "votes" : "responds"))
+	json_array_foreach(remusd_census_of(census).witnesses, i, w) {
+		if (witness_list_find(&r->coming, census_witness_of(w).name) < 0 ||
+		    (remusd_census_of(census).primary ? census_witness_of(w).votes :
+							census_witness_of(w).responds))
 			continue;
-		FAIL(r, CTL_REFUSED, "%s: witness %s %s%s", node, show_str(w, "name"),
-		     flag(w, "responds") ? "gets no vote" : "does not respond: ",
-		     show_str(w, "why"));
+		FAIL(r, CTL_REFUSED, "%s: witness %s %s%s", node, census_witness_of(w).name,
+		     census_witness_of(w).responds ? "gets no vote" : "does not respond: ",
+		     census_witness_of(w).why);
 		return false;
 	}
 	return knows_ticket(r, node, census) && is_settled(r, node, census);
@@ -158,9 +145,9 @@ static bool have_gone(struct run *r, const char *node, const json_t *census)
 	json_t *w;
 	size_t i;
 
-	json_array_foreach(json_object_get(census, "witnesses"), i, w)
-		gone &= !flag(census, "primary") || !flag(w, "seated") ||
-			witness_list_find(&r->going, show_str(w, "name")) < 0;
+	json_array_foreach(remusd_census_of(census).witnesses, i, w)
+		gone &= !remusd_census_of(census).primary || !census_witness_of(w).seated ||
+			witness_list_find(&r->going, census_witness_of(w).name) < 0;
 	return gone;
 }
 
@@ -299,10 +286,10 @@ static enum ctl_exit prepare(struct run *r)
 	struct witness_errors e;
 
 	for (unsigned int i = 0; x == CTL_DONE && i < config_change_nodes(r->change); i++)
-		x = config_change_call(r->change, config_change_node(r->change, i),
-				       json_pack("{s:s, s:b}", "op", "witness", "start",
-						 r->wish.after.nodes),
-				       NULL, r->err, r->err_bytes);
+		x = config_change_call(
+			r->change, i,
+			op_witness(&(struct witness_request){ .start = r->wish.after.nodes }, NULL),
+			r->err, r->err_bytes);
 	if (x != CTL_DONE)
 		return x;
 	witnesses_greet(config(r), &r->coming, &e);
@@ -430,27 +417,27 @@ static void report(struct run *r)
 
 static const char *standing(const json_t *census, const json_t *w)
 {
-	if (!flag(w, "responds"))
+	if (!census_witness_of(w).responds)
 		return "does not respond: ";
-	if (!flag(census, "primary"))
+	if (!remusd_census_of(census).primary)
 		return "responds";
-	return flag(w, "votes") ? "votes" : "has no vote yet";
+	return census_witness_of(w).votes ? "votes" : "has no vote yet";
 }
 
 static void print_census(const char *vm, const json_t *census)
 {
-	const char *arbiter = show_str(census, "arbiter");
+	const char *arbiter = remusd_census_of(census).arbiter;
 	json_t *w;
 	size_t i;
 
-	json_array_foreach(json_object_get(census, "witnesses"), i, w)
-		printf("%-12s %-28s %s%s\n", show_str(w, "name"), show_str(w, "url"),
-		       standing(census, w), show_str(w, "why"));
+	json_array_foreach(remusd_census_of(census).witnesses, i, w)
+		printf("%-12s %-28s %s%s\n", census_witness_of(w).name, census_witness_of(w).url,
+		       standing(census, w), census_witness_of(w).why);
 	if (strcmp(arbiter, "operator") == 0)
 		printf("%s has no witnesses: 'remusctl witness %s on' uses the nodes\n", vm, vm);
 	if (strcmp(arbiter, "both") == 0)
 		printf("a change is incomplete: run 'remusctl witness %s on' or 'off'\n", vm);
-	if (flag(census, "lost"))
+	if (remusd_census_of(census).lost)
 		puts("too few witnesses have retained the ticket: see remus-troubleshooting(7)");
 }
 

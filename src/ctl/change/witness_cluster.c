@@ -74,7 +74,7 @@ enum guard_need witness_guard_need(struct cib *c, const struct vm_config *cfg, c
 	return GUARD_MISSING;
 }
 
-/* The agent of version 0.3.0 would fail, and with it all fencing. */
+/* A node that lacks the guard's program would fail, and with it all fencing. */
 static const char *unready_node(struct cib *c, const struct node_group *g)
 {
 	EACH_ITEM(node, &c->pool, cib_nodes(c), BLANKS) {
@@ -84,9 +84,6 @@ static const char *unready_node(struct cib *c, const struct node_group *g)
 			m++;
 		if (m == g->member + g->members)
 			return pool_format(&c->pool, "%s is left out, or not among the VM's nodes",
-					   node);
-		if (!m->has_guard)
-			return pool_format(&c->pool, "remus-node on %s is older than version 0.4.0",
 					   node);
 	}
 	return NULL;

@@ -121,7 +121,7 @@ static int copy_chunk(void *ctx, uint64_t at, const uint8_t *data, size_t bytes,
 
 	if (s->whole.state != NULL)
 		block_sums_add(&s->whole, at, data, bytes);
-	if (rc < 0 || s->of->source->kind == SOURCE_COPIED)
+	if (rc < 0)
 		return rc;
 	return target_file_put(&s->to, at, data, bytes, err, err_bytes);
 }

@@ -13,7 +13,7 @@
 #include "config_doc.h"
 #include "durable_file.h"
 #include "private_file.h"
-#include "remote.h"
+#include "remote_disks.h"
 #include "restore.h"
 #include "util.h"
 

@@ -125,7 +125,7 @@ bool disk_has_no_data(const char *path, bool qcow2, const char *scratch)
 
 /* ---- the disks that remusd has ---- */
 
-/* Only the disks.  NULL: no remusd answers, or it is of version 0.1.0. */
+/* Only the disks.  NULL: no remusd answers. */
 static struct vm_config *running_disks(const struct ctl *ctl)
 {
 	static const char key[] = "disk = ";
@@ -137,7 +137,7 @@ static struct vm_config *running_disks(const struct ctl *ctl)
 				 sizeof(ignored)) == CTL_DONE;
 	size_t i;
 
-	json_array_foreach(json_object_get(reply, "values"), i, line) {
+	json_array_foreach(remusd_reply_of(reply).values, i, line) {
 		const char *text = json_string_value(line);
 
 		if (known && text != NULL && strncmp(text, key, strlen(key)) == 0)
@@ -219,16 +219,17 @@ static int recorded_number(const struct guard_record *record, const char *disk)
 	return -1;
 }
 
-int node_op_disk_numbers(struct node_call *c)
+static int serve_disk_numbers(struct node_call *c, const struct nothing *,
+			      struct disk_numbers_reply *r)
 {
 	static struct guard_record record;
 	const int rc = load_record(c->conf.cfg, &record, NODE_ERR(c));
-	uint32_t numbers = 0;
 
 	for (unsigned int i = 0; i < record.disks; i++)
-		numbers |= (uint32_t)(record.disk[i].bytes != 0) << i;
-	return rc < 0 ? rc : node_put(c, "numbers", json_integer(numbers));
+		r->numbers |= (uint32_t)(record.disk[i].bytes != 0) << i;
+	return rc < 0 ? rc : 0;
 }
+NODE_DEFINE(disk_numbers, "disk-numbers", nullptr, NODE_CONFIG);
 
 /* A line that gives its number means it. */
 int disks_check_numbers(const struct vm_config *cfg, char *err, size_t err_bytes)

@@ -6,6 +6,7 @@
 
 #include "disk_match.h"
 #include "node_group.h"
+#include "node_session.h"
 
 /* As in disk_identity.h; 0: not known. */
 uint64_t disk_id(const char *path);
@@ -25,7 +26,9 @@ int disks_check_applied(const struct ctl *ctl, const struct vm_config *cfg, stru
 			char *err, size_t err_bytes);
 /* The same by the store's record here, which needs no other node. */
 int disks_check_numbers(const struct vm_config *cfg, char *err, size_t err_bytes);
-/* "numbers": a bit for each disk that this node's store has last had. */
-int node_op_disk_numbers(struct node_call *c);
+
+/* A bit for each disk that this node's store has last had. */
+MESSAGE(disk_numbers_reply, (COUNT, numbers, NEEDED, UINT32_MAX));
+NODE_DECLARE(disk_numbers, nothing, disk_numbers_reply);
 
 #endif

@@ -17,40 +17,35 @@ const char *node_ticket_path(const struct vm_config *cfg, char path[PATH_MAX])
 	return path;
 }
 
-int node_op_ticket(struct node_call *c)
+static int serve_ticket(struct node_call *c, const struct nothing *, struct stored_ticket *r)
 {
 	char path[PATH_MAX];
 	struct ticket t;
 	int rc = ticket_load(&t, node_ticket_path(c->conf.cfg, path), NODE_ERR(c));
 
-	if (rc == 0)
-		rc = node_put(c, "generation", json_integer((json_int_t)t.generation));
-	if (rc == 0)
-		rc = node_put(c, "vm_id", json_integer((json_int_t)ticket_vm_id(&t)));
-	if (rc == 0)
-		rc = node_put(c, "ticket", json_integer(t.state));
-	if (rc == 0)
-		rc = node_put(c, "holder", json_string(t.holder));
-	return rc < 0 ? rc : node_put(c, "backup", json_string(t.backup));
+	if (rc < 0)
+		return rc;
+	r->generation = t.generation;
+	r->vm_id = ticket_vm_id(&t);
+	r->ticket = t.state;
+	r->holder = message_copy_text(r, t.holder);
+	r->backup = message_copy_text(r, t.backup);
+	return 0;
 }
+NODE_DEFINE(ticket, "ticket", nullptr, NODE_CONFIG);
 
 static bool ask_node(struct node_group *g, const char *node, struct ticket *t)
 {
 	struct node_member *m = g != nullptr ? node_group_member(g, node) : nullptr;
-	json_t *reply = nullptr;
+	MESSAGE_AUTO struct stored_ticket r = {};
 	char ignored[8]; /* the verdict names the node */
-	bool answers = m != nullptr &&
-		       node_group_call(g, m, json_pack("{s:s}", "op", "ticket"), &reply, ignored,
-				       sizeof(ignored)) == CTL_DONE;
-	const long long state = show_num(reply, "ticket");
+	const bool answers = m != nullptr && node_group_call(g, m, op_ticket(nullptr, &r), ignored,
+							     sizeof(ignored)) == CTL_DONE;
 
-	answers = answers && state >= TICKET_NONE && state <= TICKET_ALONE;
 	if (answers) {
-		*t = ticket_make((uint64_t)show_num(reply, "generation"), (enum ticket_state)state,
-				 show_str(reply, "holder"), show_str(reply, "backup"));
-		t->vm_id = (uint64_t)show_num(reply, "vm_id");
+		*t = ticket_make(r.generation, (enum ticket_state)r.ticket, r.holder, r.backup);
+		t->vm_id = r.vm_id;
 	}
-	json_decref(reply);
 	return answers;
 }
 

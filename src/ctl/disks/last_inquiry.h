@@ -6,10 +6,10 @@
 #include <limits.h>
 
 #include "last_holder.h"
+#include "node_session.h"
 
 struct cluster;
 struct ctl;
-struct node_call;
 struct node_group;
 
 struct last_inquiry {
@@ -41,7 +41,11 @@ struct last_inquiry {
 				     size_t err_bytes);
 
 const char *node_ticket_path(const struct vm_config *cfg, char path[PATH_MAX]);
-/* "generation", "ticket", "holder" and, since 0.6.0, "backup" and "vm_id" of this node's stored ticket. */
-int node_op_ticket(struct node_call *c);
+
+/* This node's stored ticket.  Version 0.5.0 lacks the last two. */
+MESSAGE(stored_ticket, (COUNT, generation, NEEDED, INT64_MAX),
+	(COUNT, ticket, NEEDED, TICKET_ALONE), (LINE, holder, NEEDED), (LINE, backup, OPTIONAL),
+	(COUNT, vm_id, OPTIONAL, INT64_MAX));
+NODE_DECLARE(ticket, nothing, stored_ticket);
 
 #endif

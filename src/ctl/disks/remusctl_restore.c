@@ -6,7 +6,7 @@
 #include "disk_traits.h"
 #include "node_remove.h"
 #include "own_store.h"
-#include "remote.h"
+#include "remote_disks.h"
 #include "remusctl.h"
 #include "restore.h"
 #include "util.h"

@@ -57,7 +57,7 @@ static enum ctl_exit write_images(const struct ctl *ctl, void *cfg, char *err, s
 		x = CTL_REFUSED;
 	if (x == CTL_DONE) {
 		x = source_begin(&s, err, err_bytes);
-		for (unsigned int i = 0; x == CTL_DONE && s.kind != SOURCE_COPIED && i < v.n; i++)
+		for (unsigned int i = 0; x == CTL_DONE && i < v.n; i++)
 			if (copy(&s, &v.of[i], err, err_bytes) < 0)
 				x = CTL_REFUSED;
 		x = source_end(&s, x, err, err_bytes);

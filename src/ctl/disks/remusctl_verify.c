@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "disk_verify.h"
 #include "line_buffer.h"
 #include "remote.h"
 #include "store_control.h"
@@ -106,16 +107,15 @@ static int read_answer(struct asking *a)
 static int ask_remote(struct asking *a, bool begin)
 {
 	char why[512];
-	json_t *reply;
+	MESSAGE_AUTO struct store_answer reply = {};
 	enum ctl_exit x = remote_call(a->ctl->remote,
-				      json_pack("{s:s, s:b}", "op", "verify", "begin", begin),
-				      a->ctl->timeout_ms, &reply, why, sizeof(why));
+				      op_verify(&(struct verify_request){ .begin = begin }, &reply),
+				      a->ctl->timeout_ms, why, sizeof(why));
 
 	if (x == CTL_DONE)
-		snprintf(a->answer, sizeof(a->answer), "%s", show_str(reply, "answer"));
+		snprintf(a->answer, sizeof(a->answer), "%s", reply.answer);
 	else
 		snprintf(a->answer, sizeof(a->answer), "error %s", why);
-	json_decref(reply);
 	return x == CTL_DONE || begin ? 0 : -EIO;
 }
 
@@ -138,19 +138,21 @@ static int ask(struct asking *a, bool begin)
 	return rc;
 }
 
-int node_op_verify(struct node_call *c)
+static int serve_verify(struct node_call *c, const struct verify_request *q, struct store_answer *r)
 {
 	struct asking a = { .ctl = &c->ctl, .fd = -1 };
 	int rc;
 
 	snprintf(a.path, sizeof(a.path), "%s/%s.store", c->conf.cfg->run_dir, c->ctl.vm);
-	rc = ask(&a, json_is_true(json_object_get(c->request, "begin")));
+	rc = ask(&a, q->begin);
 	if (rc != 0)
 		return NODE_FAIL(c, -EIO, "the disk store does not answer");
 	close(a.fd);
 	replace_unprintable(a.answer, strlen(a.answer));
-	return node_put(c, "answer", json_string(a.answer));
+	r->answer = message_copy_text(r, a.answer);
+	return 0;
 }
+NODE_DEFINE(verify, "verify", nullptr, NODE_CONFIG);
 
 static enum ctl_exit request(struct asking *a, char *err, size_t err_bytes)
 {

@@ -12,6 +12,7 @@
 
 #include "archive.h"
 #include "disk_match.h"
+#include "disk_verify.h"
 #include "last_inquiry.h"
 #include "remusctl_images.h"
 
@@ -81,7 +82,6 @@ int restore_input_list(struct restore *r, const char *dir, struct saved_disks *s
 
 /* ---- restore_node.c ---- */
 
-struct node_call;
 struct node_look;
 
 /* Refuses unless the guest is down, and its next boot can be from this node's disks.  Sets r->order. */
@@ -107,10 +107,12 @@ int restore_check_new(struct restore *r);
 int restore_check_peer(struct restore *r, struct node_look *look);
 /* No path, on any node, leads to another volume than the guest had. */
 [[nodiscard]] int restore_check_replaced(struct restore *r, struct node_look *look);
-/* "answer", with the summary as in the store's status.  With "older_than", a node, the disks here do not boot
- * any more.  A remusd that has the disks is an error; with "with_remusd" (since 0.6.0) it is told instead,
- * and there is no "answer". */
-int node_op_disks_at_rest(struct node_call *c);
+
+/* The `answer` has the summary as in the store's status.  With `older_than`, a node, the disks here do not boot
+ * any more.  A remusd that has the disks is an error; with `with_remusd` (since 0.6.0) it is told instead,
+ * and there is no answer. */
+MESSAGE(at_rest_request, (TEXT, older_than, OPTIONAL), (BOOL, with_remusd, OPTIONAL));
+NODE_DECLARE(disks_at_rest, at_rest_request, store_answer);
 
 /* ---- restore_record.c ---- */
 

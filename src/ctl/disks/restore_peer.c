@@ -59,16 +59,17 @@ static int tell_remusd(struct node_call *c, const char *than)
 		c->ctl.vm);
 }
 
-int node_op_disks_at_rest(struct node_call *c)
+static int serve_disks_at_rest(struct node_call *c, const struct at_rest_request *q,
+			       struct store_answer *r)
 {
 	char state[PATH_MAX], hex[DISK_SUMMARY_HEX_BYTES];
-	const char *than = show_str(c->request, "older_than");
+	const char *than = q->older_than;
 	const struct vm_config *cfg = c->conf.cfg;
 	struct disk_summary found;
 	int rc;
 
 	snprintf(state, sizeof(state), "%s/%s.disks", cfg->state_dir, cfg->name);
-	if (json_is_true(json_object_get(c->request, "with_remusd")) && node_has_remusd(cfg->name))
+	if (q->with_remusd && node_has_remusd(cfg->name))
 		return tell_remusd(c, than);
 	if (node_has_remusd(cfg->name) || node_has_preserved(cfg))
 		return NODE_FAIL(c, -EBUSY, "a remusd has the disks");
@@ -83,26 +84,28 @@ int node_op_disks_at_rest(struct node_call *c)
 	if (rc < 0)
 		return rc;
 	disk_summary_to_hex(hex, &found);
-	return node_put(c, "answer", json_sprintf(SUMMARY "%s", hex));
+	r->answer = json_string_value(message_own(r, json_sprintf(SUMMARY "%s", hex)));
+	return r->answer != NULL ? 0 : NODE_FAIL(c, -ENOMEM, "out of memory");
 }
+NODE_DEFINE(disks_at_rest, "disks-at-rest", nullptr, NODE_CONFIG);
 
 /* 1: it is known.  0: that node cannot be asked, or has no record.  -EAGAIN: its remusd has no store. */
 static int ask_summary(struct node_group *g, struct node_member *m, struct disk_summary *out)
 {
 	const bool has_remusd = m != NULL && node_group_status(g, m) != NULL;
 	char ignored[8];
-	json_t *reply = NULL;
+	MESSAGE_AUTO struct store_answer reply = {};
 	const char *found;
 	bool is_known;
 
 	if (m == NULL)
 		return 0;
 	(void)node_group_call(g, m,
-			      json_pack("{s:s}", "op", has_remusd ? "verify" : "disks-at-rest"),
-			      &reply, ignored, sizeof(ignored));
-	found = strstr(show_str(reply, "answer"), SUMMARY);
+			      has_remusd ? op_verify(&(struct verify_request){}, &reply) :
+					   op_disks_at_rest(&(struct at_rest_request){}, &reply),
+			      ignored, sizeof(ignored));
+	found = strstr(reply.answer, SUMMARY);
 	is_known = found != NULL && disk_summary_from_hex(found + strlen(SUMMARY), out) == 0;
-	json_decref(reply);
 	return !is_known && has_remusd ? -EAGAIN : is_known;
 }
 

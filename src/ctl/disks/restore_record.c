@@ -35,9 +35,10 @@ static int tell_node(struct node_group *g, const char *node, const char *than, c
 	if (m == nullptr)
 		return set_err(why, why_bytes, -EHOSTUNREACH, "its remus-node does not answer");
 	if (node_group_call(g, m,
-			    json_pack("{s:s, s:s*, s:b}", "op", "disks-at-rest", "older_than", than,
-				      "with_remusd", true),
-			    nullptr, why, why_bytes) != CTL_DONE)
+			    op_disks_at_rest(&(struct at_rest_request){ .older_than = than,
+									.with_remusd = true },
+					     nullptr),
+			    why, why_bytes) != CTL_DONE)
 		return -EIO;
 	return 0;
 }

@@ -17,6 +17,7 @@
 #include "disk_traits.h"
 #include "node_remove.h"
 #include "own_store.h"
+#include "remote_disks.h"
 #include "restore.h"
 #include "util.h"
 
@@ -287,7 +288,7 @@ void restore_print_plan(FILE *f, const struct restore *r)
 	size_t i;
 
 	json_array_foreach(r->plan, i, line) {
-		const char *from = show_str(line, "from"), *to = show_str(line, "to");
+		const char *from = restore_line_of(line).from, *to = restore_line_of(line).to;
 
 		if (from[0] == '\0')
 			fprintf(f, "%s: restore: %s stays as it is\n", r->ctl->vm, to);

@@ -15,7 +15,7 @@
 #include "line_buffer.h"
 #include "node_files.h"
 #include "node_remove.h"
-#include "remote.h"
+#include "remote_disks.h"
 #include "remusctl_quiesce.h"
 #include "restore.h"
 #include "store_lend.h"
@@ -48,15 +48,9 @@ void source_tell_time(const char *vm, time_t when, bool current)
 		current ? "" : ", and stale");
 }
 
-/* Version 0.1.0 tells only its role. */
 static bool is_current(const json_t *status)
 {
-	const json_t *current = json_object_get(status, "disks_current");
-
-	if (current != NULL)
-		return json_is_true(current);
-	return status_view(status).role == SEEN_PRIMARY ||
-	       (status_view(status).state == SEEN_STANDBY && status_view(status).link_up);
+	return json_is_true(json_object_get(status, "disks_current"));
 }
 
 bool source_is_current(const struct ctl *ctl, struct vm_config *cfg, const json_t *status)
@@ -92,7 +86,7 @@ static uint64_t ask_for_checkpoint(const struct source *s, const json_t *status)
 		x = ctl_request(&ctl, json_pack("{s:s}", "cmd", "checkpoint"), &reply, why,
 				sizeof(why));
 	if (x == CTL_DONE)
-		epoch = (uint64_t)show_num(reply, "epoch");
+		epoch = remusd_reply_of(reply).epoch;
 	else
 		ctl_warn("%s: the snapshot is of the last checkpoint, and may lack writes that no "
 			 "client knows of yet: %s",
@@ -184,16 +178,6 @@ static int ask_for_disks(struct source *s, const char *verb, const int *files, s
 	return ask(s->store, s, line, files, s->v->n, q, err, err_bytes);
 }
 
-static int have_copied(struct source *s, struct quiesce *q, char *err, size_t err_bytes)
-{
-	int files[VM_DISKS_MAX];
-
-	for (unsigned int i = 0; i < s->v->n; i++)
-		files[i] = s->v->of[i].fd;
-	return ask_for_disks(s, s->ctl->quiesce ? "snapshot-notify" : "snapshot", files, q, err,
-			     err_bytes);
-}
-
 /* Only the store keeps the files, so their space comes back when it lets go. */
 static int borrow(struct source *s, struct quiesce *q, char *err, size_t err_bytes)
 {
@@ -232,10 +216,8 @@ static enum ctl_exit take_from_store(struct source *s, char *err, size_t err_byt
 		s->time = time(NULL);
 		s->current = true;
 	}
-	if (s->kind == SOURCE_LENT)
-		job_waits_for(JOB_DISKS);
-	if (x == CTL_DONE &&
-	    (s->kind == SOURCE_LENT ? borrow : have_copied)(s, &q, err, err_bytes) < 0)
+	job_waits_for(JOB_DISKS);
+	if (x == CTL_DONE && borrow(s, &q, err, err_bytes) < 0)
 		x = CTL_REFUSED;
 	job_waits_for(JOB_OTHER);
 	return quiesce_end(s->ctl, &q, x, err, err_bytes);
@@ -251,25 +233,17 @@ static int connect_to(const struct source *s, const char *which)
 	return unix_connect(path, SOCK_STREAM);
 }
 
-enum taking { TAKE_COPY, TAKE_EITHER, TAKE_NO_COPY };
-
-static enum ctl_exit take_here(struct source *s, enum taking how, struct node_look *look, char *err,
+static enum ctl_exit take_here(struct source *s, struct node_look *look, char *err,
 			       size_t err_bytes)
 {
-	char ignored[8];
-
 	s->store = connect_to(s, "store");
 	if (s->store == -EACCES)
 		return set_err(err, err_bytes, CTL_REFUSED, "only root may take a snapshot");
 	if (s->store >= 0) {
-		if (how != TAKE_COPY &&
-		    ask(s->store, s, "lends\n", NULL, 0, NULL, ignored, sizeof(ignored)) == 0)
-			s->kind = SOURCE_LENT;
-		else if (how == TAKE_NO_COPY)
-			return CTL_DONE;
+		s->kind = SOURCE_LENT;
 		return take_from_store(s, err, err_bytes);
 	}
-	if (how == TAKE_COPY || node_has_remusd(s->cfg->name))
+	if (node_has_remusd(s->cfg->name))
 		return set_err(
 			err, err_bytes, CTL_NO_ANSWER,
 			"the disk store is not running on this node: 'remusctl status' shows why");
@@ -282,7 +256,6 @@ static void reset(struct source *s)
 	*s = (struct source){ .ctl = s->ctl,
 			      .cfg = s->cfg,
 			      .v = s->v,
-			      .kind = SOURCE_COPIED,
 			      .time = time(NULL),
 			      .current = true,
 			      .store = -1,
@@ -291,14 +264,15 @@ static void reset(struct source *s)
 		s->fd[i] = -1;
 }
 
-static enum ctl_exit begin_here(struct source *s, enum taking how, char *err, size_t err_bytes)
+enum ctl_exit source_begin_here(struct source *s, char *err, size_t err_bytes)
 {
 	const int self = node_self(s->cfg);
 	struct node_look look = { 0 };
 	enum ctl_exit x = CTL_REFUSED;
 
+	reset(s);
 	if (disks_check_applied(s->ctl, s->cfg, &look, err, err_bytes) == 0)
-		x = take_here(s, how, &look, err, err_bytes);
+		x = take_here(s, &look, err, err_bytes);
 	node_group_close(look.group);
 	if (x != CTL_DONE || self < 0)
 		return x;
@@ -306,12 +280,6 @@ static enum ctl_exit begin_here(struct source *s, enum taking how, char *err, si
 	for (unsigned int i = 0; i < s->v->n; i++)
 		s->id[i] = disk_id(vm_disk_path(s->v->of[i].disk, (unsigned int)self));
 	return x;
-}
-
-enum ctl_exit source_begin_here(struct source *s, char *err, size_t err_bytes)
-{
-	reset(s);
-	return begin_here(s, TAKE_NO_COPY, err, err_bytes);
 }
 
 enum ctl_exit source_begin(struct source *s, char *err, size_t err_bytes)
@@ -323,7 +291,7 @@ enum ctl_exit source_begin(struct source *s, char *err, size_t err_bytes)
 	job_waits_for(JOB_OTHER);
 	s->remote = s->ctl->remote;
 	if (s->remote == NULL)
-		x = begin_here(s, TAKE_EITHER, err, err_bytes);
+		x = source_begin_here(s, err, err_bytes);
 	if (x != CTL_DONE && s->node[0] != '\0')
 		(void)remote_open_node(&s->remote, s->ctl, s->node, ignored, sizeof(ignored));
 	if (s->remote != NULL)
@@ -341,7 +309,7 @@ static int confirm(struct source *s, char *err, size_t err_bytes)
 		return source_check_still_at_rest(s, err, err_bytes);
 	case SOURCE_REMOTE:
 		return remote_source_end(s, err, err_bytes);
-	case SOURCE_COPIED:
+	case SOURCE_NONE:
 		break;
 	}
 	return 0;
@@ -366,15 +334,6 @@ enum ctl_exit source_end(struct source *s, enum ctl_exit x, char *err, size_t er
 		remote_close(s->remote);
 	job_waits_for(JOB_TARGET);
 	return x;
-}
-
-enum ctl_exit ctl_snapshot_into(const struct ctl *ctl, struct vm_config *cfg, struct images *v,
-				char *err, size_t err_bytes)
-{
-	struct source s = { .ctl = ctl, .cfg = cfg, .v = v };
-
-	reset(&s);
-	return source_end(&s, take_here(&s, TAKE_COPY, NULL, err, err_bytes), err, err_bytes);
 }
 
 const char *source_path(const struct source *s, const struct image *i)
@@ -425,14 +384,14 @@ static void aim(struct source *s, const struct image *i, bool in_order, struct i
 	s->in_order = in_order;
 	s->worked_ns = now_mono_ns();
 	r->name = source_path(s, i);
-	r->place = s->kind == SOURCE_COPIED ? JOB_TARGET : JOB_DISKS;
+	r->place = JOB_DISKS;
 	r->passed = s->kind == SOURCE_LENT ? pass_and_rest : NULL;
 	r->ctx = s;
 }
 
 static int file_of(const struct source *s, const struct image *i)
 {
-	return s->kind == SOURCE_COPIED ? i->fd : s->fd[i - s->v->of];
+	return s->fd[i - s->v->of];
 }
 
 /* A socket to the store's exports, which the store holds while s->hold is open; see remus-store(8). */

@@ -17,8 +17,8 @@
 	"status' says, or add --stale"
 
 enum source_kind {
+	SOURCE_NONE,	/* nothing has begun */
 	SOURCE_LENT,	/* by the store here: store_lend.h */
-	SOURCE_COPIED,	/* into the images' files, by a store of version 0.4.0 */
 	SOURCE_AT_REST, /* the disks themselves, of a VM that is off */
 	SOURCE_REMOTE,	/* lent or at rest on another node: remote_source.c */
 };
@@ -45,7 +45,7 @@ struct source {
 
 /* The caller sets the first three members.  source_end() follows, also after a failure. */
 enum ctl_exit source_begin(struct source *s, char *err, size_t err_bytes);
-/* The same with this node's disks alone.  Nothing has begun if the kind is SOURCE_COPIED. */
+/* The same with this node's disks alone. */
 enum ctl_exit source_begin_here(struct source *s, char *err, size_t err_bytes);
 /* `x` is the result so far.  CTL_DONE: all that was read is of that moment. */
 enum ctl_exit source_end(struct source *s, enum ctl_exit x, char *err, size_t err_bytes);

@@ -8,6 +8,7 @@
 #include "cluster_placement.h"
 #include "doctor_gather.h"
 #include "reconcile.h"
+#include "remote.h"
 #include "util.h"
 #include "config_value.h"
 
@@ -80,7 +81,7 @@ struct survey {
 	struct reconcile *r;
 	struct cib *cib;
 	struct capacity capacity;
-	json_t *memory[CAPACITY_HOSTS_MAX];			  /* each host's reply */
+	struct memory_reply memory[CAPACITY_HOSTS_MAX];		  /* each host's reply */
 	const char *key[CAPACITY_HOSTS_MAX][CAPACITY_LIMITS_MAX]; /* identifies a limit */
 };
 
@@ -103,8 +104,10 @@ static int ask_hosts(const struct doctor *d, struct survey *s)
 		}
 		doctor_step(d, R_TEXT(s->r, "the memory of %s", n->name));
 		s->capacity.host[s->capacity.hosts].name = n->name;
-		rc = reconcile_call(s->r, n, json_pack("{s:s, s:O}", "op", "memory", "vms", vms),
-				    ASK_MS, &s->memory[s->capacity.hosts++]);
+		rc = reconcile_call(s->r, n,
+				    op_memory(&(struct memory_request){ .vms = vms },
+					      &s->memory[s->capacity.hosts++]),
+				    ASK_MS);
 	}
 	json_decref(vms);
 	return rc;
@@ -129,39 +132,32 @@ static int add_need(struct survey *s, unsigned int h, const char *key, struct ca
 	return 0;
 }
 
-static uint64_t bytes_in(const json_t *object, const char *key)
-{
-	json_int_t n = json_integer_value(json_object_get(object, key));
-
-	return n > 0 ? (uint64_t)n : 0;
-}
-
 /* Other files count too: corosync and Pacemaker have some 30 to 50 MiB of buffers in /dev/shm. */
-static uint64_t room_for_vms(json_t *reply, const json_t *vm)
+static uint64_t room_for_vms(json_t *vms, const json_t *vm)
 {
-	uint64_t bytes = bytes_in(vm, "free");
+	uint64_t bytes = instance_memory_of(vm).free;
 	const char *name;
 	json_t *other;
 
-	json_object_foreach(json_object_get(reply, "vms"), name, other)
-		if (json_is_true(json_object_get(other, "allocated")) &&
-		    same(show_str(other, "device"), show_str(vm, "device")))
-			bytes += bytes_in(other, "bytes");
-	return min_u64(bytes, bytes_in(vm, "size"));
+	json_object_foreach(vms, name, other)
+		if (instance_memory_of(other).allocated &&
+		    same(instance_memory_of(other).device, instance_memory_of(vm).device))
+			bytes += instance_memory_of(other).bytes;
+	return min_u64(bytes, instance_memory_of(vm).size);
 }
 
 static int add_memory(struct survey *s, unsigned int h, const json_t *vm)
 {
-	const struct capacity_limit memory = { "memory", bytes_in(s->memory[h], "bytes") };
-	struct capacity_limit dir = { .size = room_for_vms(s->memory[h], vm) };
-	int rc = add_need(s, h, "memory", memory, bytes_in(vm, "bytes"));
+	const struct capacity_limit memory = { "memory", s->memory[h].bytes };
+	struct capacity_limit dir = { .size = room_for_vms(s->memory[h].vms, vm) };
+	int rc = add_need(s, h, "memory", memory, instance_memory_of(vm).bytes);
 
-	if (rc < 0 || bytes_in(vm, "size") == 0)
+	if (rc < 0 || instance_memory_of(vm).size == 0)
 		return rc;
-	dir.name = R_TEXT(s->r, "%s (%" PRIu64 " MiB for VMs)", show_str(vm, "ram_dir"),
+	dir.name = R_TEXT(s->r, "%s (%" PRIu64 " MiB for VMs)", instance_memory_of(vm).ram_dir,
 			  dir.size >> 20);
-	return add_need(s, h, R_TEXT(s->r, "device %s", show_str(vm, "device")), dir,
-			bytes_in(vm, "bytes"));
+	return add_need(s, h, R_TEXT(s->r, "device %s", instance_memory_of(vm).device), dir,
+			instance_memory_of(vm).bytes);
 }
 
 static int add_utilization(struct survey *s, unsigned int h, const char *id)
@@ -192,7 +188,7 @@ static int add_resource(const struct doctor *d, struct survey *s, const char *id
 	new->priority = cib_score(cib_meta(s->cib, id, "priority"));
 	new->instances = cib_instances(s->cib, id);
 	for (unsigned int h = 0; rc == 0 && h < s->capacity.hosts; h++) {
-		const json_t *vm = json_object_get(json_object_get(s->memory[h], "vms"), new->name);
+		const json_t *vm = json_object_get(s->memory[h].vms, new->name);
 
 		if (!is_one_of(s->capacity.host[h].name, allowed) || (new->is_vm && vm == NULL))
 			continue;
@@ -200,7 +196,7 @@ static int add_resource(const struct doctor *d, struct survey *s, const char *id
 		rc = add_utilization(s, h, id);
 		if (rc == 0 && new->is_vm) {
 			rc = add_memory(s, h, vm);
-			is_counted &= bytes_in(vm, "bytes") != 0;
+			is_counted &= instance_memory_of(vm).bytes != 0;
 		}
 	}
 	if (!is_counted)
@@ -241,7 +237,7 @@ static int check_capacity(const struct doctor *d, struct reconcile *r)
 	for (unsigned int i = 0; i < n; i++)
 		doctor_report(d, findings[i]);
 	for (unsigned int h = 0; h < s.capacity.hosts; h++)
-		json_decref(s.memory[h]);
+		message_free(&s.memory[h]);
 	free(s.capacity.resource);
 	return rc;
 }

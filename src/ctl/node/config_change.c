@@ -20,16 +20,6 @@ static enum ctl_exit no_memory(char *err, size_t err_bytes)
 	return CTL_REFUSED;
 }
 
-static int copy_doc(const struct node_group *g, struct config_doc *to, const char *path,
-		    const char *text, char *err, size_t err_bytes)
-{
-	char *copy = text == NULL ? NULL : strdup(text);
-
-	if (text != NULL && copy == NULL)
-		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	return config_doc_set(to, g->ctl->vm, path, copy, err, err_bytes);
-}
-
 /* A node that was not in the pair at the last boot has the running guest in NAME.conf.next. */
 static int begin_member(struct config_change *c, struct node_member *m, char *err, size_t err_bytes)
 {
@@ -45,11 +35,11 @@ static int begin_member(struct config_change *c, struct node_member *m, char *er
 			       "the configuration on %s is invalid or differs from that on %s: "
 			       "'remusctl check %s' shows how, and 'remusctl apply %s' repairs it",
 			       m->node.name, c->base->node.name, f->vm, f->vm);
-	rc = copy_doc(c->group, &m->new_conf, f->conf, fits ? m->conf.text : m->next.text, err,
-		      err_bytes);
+	rc = config_doc_copy(&m->new_conf, f->vm, f->conf, fits ? m->conf.text : m->next.text, err,
+			     err_bytes);
 	if (rc == 0)
-		rc = copy_doc(c->group, &m->new_next, f->next, fits ? m->next.text : NULL, err,
-			      err_bytes);
+		rc = config_doc_copy(&m->new_next, f->vm, f->next, fits ? m->next.text : NULL, err,
+				     err_bytes);
 	return rc;
 }
 
@@ -66,12 +56,12 @@ static enum ctl_exit refuse_absent_peer(struct node_group *g, char *err, size_t 
 {
 	for (const struct node_member *m = g->member; m < g->member + g->members; m++)
 		if (status_view(m->status).link_up &&
-		    node_group_member(g, show_str(m->status, "peer")) == NULL)
+		    node_group_member(g, remusd_status_of(m->status).peer) == NULL)
 			return set_err(
 				err, err_bytes, CTL_REFUSED,
 				"nothing was changed: %s is connected to %s, so it needs the "
 				"change too: leave out --without",
-				show_str(m->status, "peer"), m->node.name);
+				remusd_status_of(m->status).peer, m->node.name);
 	return CTL_DONE;
 }
 
@@ -85,8 +75,6 @@ enum ctl_exit config_change_open(struct config_change **out, const struct ctl *c
 	if (c == NULL)
 		return no_memory(err, err_bytes);
 	x = node_group_open(&c->group, ctl, GROUP_CHANGE, NULL, err, err_bytes);
-	if (x == CTL_DONE)
-		x = node_group_check_versions(c->group, err, err_bytes);
 	if (x == CTL_DONE)
 		x = refuse_absent_peer(c->group, err, err_bytes);
 	if (x == CTL_DONE && (c->base = config_base(c->group, false)) == NULL) {
@@ -358,12 +346,13 @@ enum ctl_exit config_change_commit(struct config_change *c, char *err, size_t er
 	return x;
 }
 
-/* No node can tell this by itself.  An older one reports no sizes. */
+/* No node can tell this by itself. */
 static enum ctl_exit compare_images(struct config_change *c, size_t disk, char *err,
 				    size_t err_bytes)
 {
 	const struct node_member *primary = node_group_primary(c->group);
-	const json_t *model = primary == NULL ? NULL : json_array_get(primary->images, disk);
+	const json_t *model = primary == NULL ? NULL :
+						json_array_get(primary->prepared.images, disk);
 	const struct vm_disk *d = &config_change_config(c)->disk[disk];
 
 	if (model == NULL)
@@ -375,7 +364,7 @@ static enum ctl_exit compare_images(struct config_change *c, size_t disk, char *
 			primary->node.name);
 	for (unsigned int i = 0; i < c->group->members; i++) {
 		const struct node_member *m = &c->group->member[i];
-		json_int_t bytes = json_integer_value(json_array_get(m->images, disk));
+		json_int_t bytes = json_integer_value(json_array_get(m->prepared.images, disk));
 
 		if (d->readonly && bytes > 0 && bytes != json_integer_value(model))
 			return set_err(
@@ -417,30 +406,23 @@ static enum ctl_exit find_member(struct config_change *c, const char *node, stru
 	return CTL_NO_ANSWER;
 }
 
-static enum ctl_exit send_to(struct config_change *c, const char *node, bool to_remusd,
-			     json_t *request, json_t **reply, char *err, size_t err_bytes)
+enum ctl_exit config_change_ask(struct config_change *c, const char *node, json_t *request,
+				json_t **reply, char *err, size_t err_bytes)
 {
 	struct node_member *m;
 	enum ctl_exit x = find_member(c, node, &m, err, err_bytes);
 
+	c->group->changed |= strcmp(show_str(request, "cmd"), "unplug") == 0;
 	if (reply != NULL)
 		*reply = NULL;
 	if (x == CTL_DONE)
-		return (to_remusd ? node_group_ask : node_group_call)(c->group, m, request, reply,
-								      err, err_bytes);
+		return node_group_ask(c->group, m, request, reply, err, err_bytes);
 	json_decref(request);
 	return x;
 }
 
-enum ctl_exit config_change_ask(struct config_change *c, const char *node, json_t *request,
-				json_t **reply, char *err, size_t err_bytes)
+enum ctl_exit config_change_call(struct config_change *c, unsigned int i, struct node_exchange x,
+				 char *err, size_t err_bytes)
 {
-	c->group->changed |= strcmp(show_str(request, "cmd"), "unplug") == 0;
-	return send_to(c, node, true, request, reply, err, err_bytes);
-}
-
-enum ctl_exit config_change_call(struct config_change *c, const char *node, json_t *request,
-				 json_t **reply, char *err, size_t err_bytes)
-{
-	return send_to(c, node, false, request, reply, err, err_bytes);
+	return node_group_call(c->group, &c->group->member[i], x, err, err_bytes);
 }

@@ -15,6 +15,7 @@
 #ifndef REMUS_CONFIG_CHANGE_H
 #define REMUS_CONFIG_CHANGE_H
 
+#include "node_basics.h"
 #include "remusctl.h"
 #include "vm_config.h"
 
@@ -90,12 +91,12 @@ enum ctl_exit config_change_try(struct config_change *c, int disk, char *err, si
  * `request`.  *reply is a new reference or NULL.  CTL_NO_ANSWER: no remusd runs there, or none is
  * primary.
  *
- * Only the commands in `forwarded` of node_session.c are passed on.  Every holder of the VM's key
+ * Only the commands in `forwarded` of node_basics.c are passed on.  Every holder of the VM's key
  * can send them, so their arguments may select what the configuration lists, and nothing else. */
 enum ctl_exit config_change_ask(struct config_change *c, const char *node, json_t *request,
 				json_t **reply, char *err, size_t err_bytes);
-/* The same for a row of `operations` in node_session.c, which needs no remusd. */
-enum ctl_exit config_change_call(struct config_change *c, const char *node, json_t *request,
-				 json_t **reply, char *err, size_t err_bytes);
+/* As node_group_call(), to the node `i` of those that take part. */
+enum ctl_exit config_change_call(struct config_change *c, unsigned int i, struct node_exchange x,
+				 char *err, size_t err_bytes);
 
 #endif

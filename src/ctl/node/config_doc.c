@@ -122,6 +122,16 @@ bool config_doc_same(const char *a, const char *b)
 
 /* ---- in JSON ---- */
 
+int config_doc_copy(struct config_doc *d, const char *vm, const char *path, const char *text,
+		    char *err, size_t err_bytes)
+{
+	char *copy = text == NULL ? NULL : strdup(text);
+
+	if (text != NULL && copy == NULL)
+		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	return config_doc_set(d, vm, path, copy, err, err_bytes);
+}
+
 json_t *config_doc_pack(const void *data, size_t bytes)
 {
 	gnutls_datum_t in = { (unsigned char *)(uintptr_t)data, (unsigned int)bytes }, out;

@@ -19,6 +19,9 @@ struct config_doc {
  * with a line, and then d->cfg is NULL. */
 int config_doc_set(struct config_doc *d, const char *vm, const char *path, char *text, char *err,
 		   size_t err_bytes);
+/* The same with a copy of `text`. */
+int config_doc_copy(struct config_doc *d, const char *vm, const char *path, const char *text,
+		    char *err, size_t err_bytes);
 void config_doc_free(struct config_doc *d);
 /* As vm_config_load() if `with_files`, else as vm_config_load_text(), but from a text. */
 int config_doc_load(struct vm_config **out, const char *vm, const char *path, const char *text,

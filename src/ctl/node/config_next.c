@@ -52,7 +52,6 @@ static int plan_member(const struct node_group *g, struct node_member *m, char *
 {
 	const struct config_doc *doc = m->next.text != NULL ? &m->next : &m->conf;
 	const struct config_doc *own = g->self->next.text != NULL ? &g->self->next : &g->self->conf;
-	char *text;
 
 	if (doc->cfg == NULL || own->cfg == NULL ||
 	    config_boot_differences(doc->cfg, own->cfg) != 0)
@@ -60,11 +59,8 @@ static int plan_member(const struct node_group *g, struct node_member *m, char *
 			err, err_bytes, -ESTALE,
 			"the configuration on %s is invalid or differs: see 'remusctl check %s'",
 			m->node.name, g->ctl->vm);
-	text = strdup(doc->text);
-	if (text == NULL)
-		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	return config_doc_set(&m->new_conf, g->ctl->vm, g->session.files.conf, text, err,
-			      err_bytes);
+	return config_doc_copy(&m->new_conf, g->ctl->vm, g->session.files.conf, doc->text, err,
+			       err_bytes);
 }
 
 /* remusd does not answer while it executes itself again. */

@@ -70,7 +70,7 @@ static char *running_values(struct node_group *g)
 	if (asked != NULL && node_group_ask(g, asked, json_pack("{s:s}", "cmd", "config"), &reply,
 					    ignored, sizeof(ignored)) == CTL_DONE)
 		f = open_memstream(&text, &bytes);
-	json_array_foreach(json_object_get(reply, "values"), i, line)
+	json_array_foreach(remusd_reply_of(reply).values, i, line)
 		if (f != NULL && json_is_string(line))
 			fprintf(f, "%s\n", json_string_value(line));
 	json_decref(reply);

@@ -11,6 +11,7 @@
 #include "disk_image.h"
 #include "durable_file.h"
 #include "node_files.h"
+#include "node_prepare.h"
 #include "qemu_uefi.h"
 #include "remusctl.h"
 #include "util.h"
@@ -80,12 +81,13 @@ int node_blanks_plan(const struct vm_config *cfg, const json_t *wanted, json_t *
 
 	*disks = 0;
 	json_array_foreach(self < 0 ? NULL : wanted, i, one) {
-		const uint64_t index = (uint64_t)show_num(one, "disk");
-		const json_int_t bytes = show_num(one, "bytes");
+		const uint64_t index = blank_wish_of(one).disk;
+		const json_int_t bytes = blank_wish_of(one).bytes;
 		const struct vm_disk *d = index < cfg->disks ? &cfg->disk[index] : NULL;
 		int rc;
 
-		if (d == NULL || d->readonly || d->shared || bytes <= 0 || (*disks >> index & 1))
+		if (json_is_null(one) || d == NULL || d->readonly || d->shared ||
+		    (*disks >> index & 1))
 			return set_err(err, err_bytes, -EBADMSG,
 				       "the request names a disk that cannot be created");
 		rc = check_path(vm_disk_path(d, (unsigned int)self), err, err_bytes);

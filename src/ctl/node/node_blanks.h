@@ -17,7 +17,7 @@
 
 #include "vm_config.h"
 
-/* `wanted` is a request's [{"disk": its index in `cfg`, "bytes"}], or NULL.  Appends what this node would
+/* `wanted` is a request's list of blank_wish, or NULL.  Appends what this node would
  * create to `blanks`, and sets those disks' bits in *disks. */
 int node_blanks_plan(const struct vm_config *cfg, const json_t *wanted, json_t *blanks,
 		     uint32_t *disks, char *err, size_t err_bytes);

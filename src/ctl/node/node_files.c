@@ -16,7 +16,9 @@
 #include "config_quote.h"
 #include "durable_file.h"
 #include "host_net.h"
+#include "ipc.h"
 #include "json_file.h"
+#include "kept.h"
 #include "key_file.h"
 #include "node_blanks.h"
 #include "remusctl.h"
@@ -398,6 +400,33 @@ bool node_files_key_is_shared(const struct node_files *f, const char *path)
 }
 
 /* ---- this host ---- */
+
+/* The service holds a shared lock on the directory. */
+bool ctl_is_served(const char *config_dir)
+{
+	int fd = open(config_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool served = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) < 0;
+
+	if (fd >= 0)
+		close(fd);
+	return served;
+}
+
+bool node_has_remusd(const char *vm)
+{
+	struct ipc_client *c = NULL;
+	char ignored[8];
+	int rc = ipc_connect(&c, vm, 1000, ignored, sizeof(ignored));
+
+	if (rc == 0)
+		ipc_disconnect(c);
+	return rc != -ENOENT;
+}
+
+bool node_has_preserved(const struct vm_config *c)
+{
+	return c != NULL && kept_waits(c);
+}
 
 bool node_same_file(const char *a, const char *b)
 {

@@ -58,6 +58,13 @@ bool node_files_others(const struct node_files *f, node_other_fn *fn, void *ctx)
 /* Does another VM here use this key file, or may an invalid configuration do so? */
 bool node_files_key_is_shared(const struct node_files *f, const char *path);
 
+/* Does remus-node(8) run for this directory? */
+bool ctl_is_served(const char *config_dir);
+/* Does a remusd of the VM exist here, even one that does not answer? */
+bool node_has_remusd(const char *vm);
+/* Does a guest or a replica wait for the next remusd?  `c` may be NULL. */
+bool node_has_preserved(const struct vm_config *c);
+
 /* By name, or by device and inode. */
 bool node_same_file(const char *a, const char *b);
 /* Is `n` this host, by `uname -n` or by its address?  Pacemaker's name for it may be another. */

@@ -9,67 +9,53 @@
 #include "node_roster.h"
 #include "survival.h"
 #include "util.h"
+#include "version.h"
 
 #define REPLY_MS 5000 /* after the node's own wait */
 
 /* ---- requests ---- */
 
-static enum ctl_exit exchange(struct node_group *g, struct node_member *m, const json_t *request,
-			      json_t **reply, char *err, size_t err_bytes)
+enum ctl_exit node_group_call(struct node_group *g, struct node_member *m, struct node_exchange x,
+			      char *err, size_t err_bytes)
 {
-	int ms = g->ctl->timeout_ms > INT_MAX - REPLY_MS ? -1 : g->ctl->timeout_ms + REPLY_MS;
-	char why[300] = "the connection was lost";
+	const int ms = g->ctl->timeout_ms;
+	const struct node_route route = { .own = m == g->self ? &g->session : NULL,
+					  .link = m->link,
+					  .wait_ms = ms,
+					  .timeout_ms = ms > INT_MAX - REPLY_MS ? -1 :
+										  ms + REPLY_MS };
+	enum ctl_exit outcome;
+	char why[1024];
 
-	if (m == g->self) {
-		*reply = node_session_do(&g->session, request);
-		return CTL_DONE;
+	if (node_exchange(route, x, &outcome, why, sizeof(why)) < 0) {
+		node_link_close(m->link);
+		m->link = NULL;
+		set_err(err, err_bytes, -EIO, "lost remus-node on %s (%s)", m->node.name, why);
+	} else if (outcome != CTL_DONE) {
+		set_err(err, err_bytes, -EIO, "on %s: %s", m->node.name, why);
 	}
-	if (m->link != NULL && node_link_send(m->link, request, ms, why, sizeof(why)) == 0 &&
-	    node_link_receive(m->link, reply, ms, why, sizeof(why)) == 0)
-		return CTL_DONE;
-	node_link_close(m->link);
-	m->link = NULL;
-	set_err(err, err_bytes, -EIO, "lost remus-node on %s (%s)", m->node.name, why);
-	return CTL_OUTCOME_UNKNOWN;
-}
-
-enum ctl_exit node_group_call(struct node_group *g, struct node_member *m, json_t *request,
-			      json_t **reply, char *err, size_t err_bytes)
-{
-	enum ctl_exit x = CTL_REFUSED;
-	json_t *r = NULL;
-
-	if (json_object_set_new(request, "wait_ms", json_integer(g->ctl->timeout_ms)) < 0)
-		set_err(err, err_bytes, -ENOMEM, "out of memory");
-	else
-		x = exchange(g, m, request, &r, err, err_bytes);
-	json_decref(request);
-	json_clean(json_object_get(r, "reply"));
-	if (x == CTL_DONE && !json_is_true(json_object_get(r, "ok"))) {
-		long long code = show_num(r, "exit");
-
-		x = code > CTL_DONE && code <= CTL_CANNOT_ASK ? (enum ctl_exit)code : CTL_REFUSED;
-		set_err(err, err_bytes, -EIO, "on %s: %s", m->node.name, show_str(r, "error"));
-	}
-	if (reply != NULL)
-		*reply = r;
-	else
-		json_decref(r);
-	return x;
+	return outcome;
 }
 
 static enum ctl_exit ask_remusd(struct node_group *g, struct node_member *m, json_t *request,
 				json_t **reply, bool *absent, char *err, size_t err_bytes)
 {
-	json_t *r = NULL;
-	enum ctl_exit x =
-		node_group_call(g, m, json_pack("{s:s, s:o}", "op", "remusd", "request", request),
-				&r, err, err_bytes);
+	MESSAGE_AUTO struct forward_reply r = {};
+	enum ctl_exit x = node_group_call(
+		g, m, op_remusd(&(struct forward_request){ .request = request }, &r), err,
+		err_bytes);
+	char why[512] = "it is missing";
 
-	*absent = json_is_true(json_object_get(r, "absent"));
+	if (r.reply != NULL ? node_check_forwarded(request, r.reply, why, sizeof(why)) < 0 :
+			      x == CTL_DONE) {
+		x = set_err(err, err_bytes, CTL_OUTCOME_UNKNOWN,
+			    "on %s: the reply of remusd is invalid: %s", m->node.name, why);
+		r.reply = NULL;
+	}
+	json_decref(request);
+	*absent = r.absent;
 	if (reply != NULL)
-		*reply = json_incref(json_object_get(r, "reply"));
-	json_decref(r);
+		*reply = json_incref(r.reply);
 	return x;
 }
 
@@ -81,45 +67,40 @@ enum ctl_exit node_group_ask(struct node_group *g, struct node_member *m, json_t
 	return ask_remusd(g, m, request, reply, &absent, err, err_bytes);
 }
 
-static enum ctl_exit order(struct node_group *g, struct node_member *m, const char *op,
-			   const char *id, char *err, size_t err_bytes)
+static enum ctl_exit commit(struct node_group *g, struct node_member *m, const char *id, char *err,
+			    size_t err_bytes)
 {
-	return node_group_call(g, m, json_pack("{s:s, s:s}", "op", op, "id", id), NULL, err,
+	return node_group_call(g, m, op_commit(&(struct commit_request){ .id = id }, NULL), err,
 			       err_bytes);
 }
 
-static void take_doc(const struct node_group *g, const json_t *packed, const char *path,
-		     struct config_doc *d)
+static enum ctl_exit read_member(struct node_group *g, struct node_member *m, char *err,
+				 size_t err_bytes)
 {
-	char ignored[8]; /* an invalid file has no d->cfg */
+	MESSAGE_AUTO struct read_reply r = {};
+	const enum ctl_exit x = node_group_call(g, m, op_read(NULL, &r), err, err_bytes);
+	char ignored[8]; /* an invalid file has no cfg */
 
-	(void)config_doc_set(d, g->ctl->vm, path, config_doc_unpack(packed, NULL), ignored,
-			     sizeof(ignored));
+	(void)config_doc_copy(&m->conf, g->ctl->vm, g->session.files.conf, r.conf, ignored,
+			      sizeof(ignored));
+	(void)config_doc_copy(&m->next, g->ctl->vm, g->session.files.next, r.next, ignored,
+			      sizeof(ignored));
+	snprintf(m->id, sizeof(m->id), "%s", r.id);
+	snprintf(m->state, sizeof(m->state), "%s", r.state);
+	m->preserved = r.preserved;
+	m->lists_libvirt = r.libvirt;
+	if (x == CTL_DONE && !r.creates_disks)
+		return set_err(err, err_bytes, CTL_REFUSED, "remus-node on %s " VERSION_TOO_OLD,
+			       m->node.name);
+	return x;
 }
 
 static enum ctl_exit read_all(struct node_group *g, char *err, size_t err_bytes)
 {
 	enum ctl_exit x = CTL_DONE;
 
-	for (struct node_member *m = g->member; x == CTL_DONE && m < g->member + g->members; m++) {
-		json_t *r = NULL;
-
-		x = node_group_call(g, m, json_pack("{s:s}", "op", "read"), &r, err, err_bytes);
-		take_doc(g, json_object_get(r, "conf"), g->session.files.conf, &m->conf);
-		take_doc(g, json_object_get(r, "next"), g->session.files.next, &m->next);
-		snprintf(m->id, sizeof(m->id), "%s", show_str(r, "id"));
-		snprintf(m->state, sizeof(m->state), "%s", show_str(r, "state"));
-		m->preserved = json_is_true(json_object_get(r, "preserved"));
-		m->has_guard = json_is_true(json_object_get(r, "guard"));
-		m->lists_libvirt = json_is_true(json_object_get(r, "libvirt"));
-		m->lists_domains = json_is_true(json_object_get(r, "domains"));
-		m->describes_host = json_is_true(json_object_get(r, "host"));
-		m->serves_disks = json_is_true(json_object_get(r, "serves_disks"));
-		m->creates_disks = json_is_true(json_object_get(r, "creates_disks"));
-		m->knows_lacks_files = json_is_true(json_object_get(r, "lacks_files"));
-		m->knows_attaches = json_is_true(json_object_get(r, "attaches"));
-		json_decref(r);
-	}
+	for (struct node_member *m = g->member; x == CTL_DONE && m < g->member + g->members; m++)
+		x = read_member(g, m, err, err_bytes);
 	return x;
 }
 
@@ -181,22 +162,6 @@ struct node_member *node_group_primary(struct node_group *g)
 	return found;
 }
 
-enum ctl_exit node_group_check_versions(const struct node_group *g, char *err, size_t err_bytes)
-{
-	for (const struct node_member *m = g->member; m < g->member + g->members; m++) {
-		bool own = m->status != NULL &&
-			   json_object_get(m->status, "config_differs") == NULL;
-
-		if (own || strcmp(show_str(m->status, "peer_version"), "0.1.0") == 0)
-			return set_err(
-				err, err_bytes, CTL_REFUSED,
-				"nothing was changed: remusd on %s is version 0.1.0: upgrade "
-				"and restart it first; see remus-upgrade(7)",
-				own ? m->node.name : show_str(m->status, "peer"));
-	}
-	return CTL_DONE;
-}
-
 /* ---- the commit ---- */
 
 /* A remusd that has crashed starts with the new files.  The others must take them too, or the pair
@@ -230,7 +195,7 @@ static void forget_all(struct node_group *g)
 	char ignored[8];
 
 	for (struct node_member *m = g->member; m < g->member + g->members; m++)
-		(void)order(g, m, "forget", "", ignored, sizeof(ignored));
+		(void)node_group_call(g, m, op_forget(NULL, NULL), ignored, sizeof(ignored));
 }
 
 static bool is_prepared(const struct node_member *m)
@@ -260,7 +225,7 @@ static enum ctl_exit settle(struct node_group *g, enum node_group_mode mode, cha
 		if (m->id[0] == '\0' || !is_decided(g, m->id))
 			continue;
 		decided = true;
-		x = order(g, m, "commit", m->id, err, err_bytes);
+		x = commit(g, m, m->id, err, err_bytes);
 	}
 	if (x != CTL_DONE || !recorded || (g->absent > 0 && mode == GROUP_SETTLE))
 		return x;
@@ -272,18 +237,24 @@ static enum ctl_exit settle(struct node_group *g, enum node_group_mode mode, cha
 	return read_all(g, err, err_bytes);
 }
 
-static json_t *prepare_request(const struct node_group *g, const struct node_member *m,
-			       const struct node_change *c, const char *id)
+static enum ctl_exit prepare(struct node_group *g, struct node_member *m,
+			     const struct node_change *c, const char *id, char *err,
+			     size_t err_bytes)
 {
-	return json_pack(
-		"{s:s, s:s, s:b, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:O*}", "op", "prepare",
-		"id", id, "lacks_files", c->trial && m->lacks_files, "adopts", c->adopts,
-		"attaches", c->attaches, "old_conf", config_doc_pack_text(m->conf.text), "old_next",
-		config_doc_pack_text(m->next.text), "conf", config_doc_pack_text(m->new_conf.text),
-		"next", config_doc_pack_text(m->new_next.text), "own",
-		config_doc_pack_text(m == g->self ? c->own : NULL), "key",
-		c->key == NULL ? json_null() : config_doc_pack(c->key->data, c->key->bytes),
-		"create", c->create);
+	struct prepare_request q = { .id = id,
+				     .lacks_files = c->trial && m->lacks_files,
+				     .adopts = c->adopts,
+				     .attaches = c->attaches,
+				     .old_conf = m->conf.text,
+				     .old_next = m->next.text,
+				     .conf = m->new_conf.text,
+				     .next = m->new_next.text,
+				     .own = m == g->self ? c->own : NULL,
+				     .create = c->create };
+
+	if (c->key != NULL)
+		q.key = (struct bytes){ c->key->data, c->key->bytes };
+	return node_group_call(g, m, op_prepare(&q, &m->prepared), err, err_bytes);
 }
 
 /* All nodes are asked, so that the administrator sees every reason at once. */
@@ -294,27 +265,19 @@ static enum ctl_exit prepare_all(struct node_group *g, const struct node_change 
 	char why[1024];
 
 	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
-		json_t *r = NULL, *line;
+		json_t *line;
 		size_t i;
 
-		if (c->trial && ((m->lacks_files && !m->knows_lacks_files) ||
-				 (c->attaches && !m->knows_attaches)))
-			continue;
-		if (node_group_call(g, m, prepare_request(g, m, c, id), &r, why, sizeof(why)) !=
-		    CTL_DONE) {
+		if (prepare(g, m, c, id, why, sizeof(why)) != CTL_DONE) {
 			if (x == CTL_DONE)
 				set_err(err, err_bytes, -EIO, "%s: %s",
 					g->changed ? "only a part is done" : "nothing was changed",
 					why);
 			x = CTL_REFUSED;
 		}
-		json_decref(m->images);
-		m->images = json_incref(json_object_get(r, "images"));
-		json_array_foreach(json_object_get(r, "problems"), i, line)
-			if (json_is_string(line))
-				ctl_warn("%s: on %s: %s", g->ctl->vm, m->node.name,
-					 json_string_value(line));
-		json_decref(r);
+		json_array_foreach(m->prepared.problems, i, line)
+			ctl_warn("%s: on %s: %s", g->ctl->vm, m->node.name,
+				 json_string_value(line));
 	}
 	return x;
 }
@@ -326,7 +289,7 @@ static enum ctl_exit commit_all(struct node_group *g, const char *id, char *err,
 
 	g->changed = true;
 	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
-		if (order(g, m, "commit", id, why, sizeof(why)) == CTL_DONE || x != CTL_DONE)
+		if (commit(g, m, id, why, sizeof(why)) == CTL_DONE || x != CTL_DONE)
 			continue;
 		set_err(err, err_bytes, -EIO,
 			"%s: the nodes complete the change when remus-node works on all of them; "
@@ -350,12 +313,10 @@ enum ctl_exit node_group_install(struct node_group *g, const struct node_change 
 				 size_t err_bytes)
 {
 	bool changes = c->key != NULL || json_array_size(c->create) > 0 || has_changes(g);
-	enum ctl_exit x = node_group_check_versions(g, err, err_bytes);
+	enum ctl_exit x = CTL_DONE;
 	char id[40], why[1024];
 	uint64_t random[2];
 
-	if (x != CTL_DONE)
-		return x;
 	if (c->trial)
 		return prepare_all(g, c, "", err, err_bytes);
 	if (getrandom(random, sizeof(random), 0) != sizeof(random)) {
@@ -396,7 +357,7 @@ static enum ctl_exit begin(struct node_group *g, enum node_group_mode mode,
 	if (x != CTL_DONE || mode == GROUP_LOOK)
 		return x == CTL_DONE ? read_all(g, err, err_bytes) : x;
 	for (unsigned int i = 0; x == CTL_DONE && i < g->members; i++)
-		x = order(g, &g->member[i], "lock", "", err, err_bytes);
+		x = node_group_call(g, &g->member[i], op_lock(NULL, NULL), err, err_bytes);
 	if (x == CTL_DONE)
 		x = read_all(g, err, err_bytes);
 	if (x == CTL_DONE)
@@ -450,7 +411,7 @@ void node_group_close(struct node_group *g)
 		config_doc_free(&m->next);
 		config_doc_free(&m->new_conf);
 		config_doc_free(&m->new_next);
-		json_decref(m->images);
+		message_free(&m->prepared);
 		json_decref(m->status);
 	}
 	node_session_end(&g->session);

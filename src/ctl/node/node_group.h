@@ -12,6 +12,8 @@
 #ifndef REMUS_NODE_GROUP_H
 #define REMUS_NODE_GROUP_H
 
+#include "node_basics.h"
+#include "node_prepare.h"
 #include "node_session.h"
 #include "remusctl.h"
 
@@ -25,16 +27,9 @@ struct node_member {
 	char id[40], state[16];		      /* of its recorded change; "": none */
 	bool preserved;			      /* a guest or a replica waits for remusd */
 	json_t *status;			      /* of its remusd; NULL: none runs */
-	json_t *images;			      /* of its last reply to prepare */
+	struct prepare_reply prepared;	      /* the last one */
 	bool lacks_files;		      /* a trial checks it without them */
-	bool knows_lacks_files;		      /* 0.3.0 does not, and is left out */
-	bool knows_attaches;		      /* of struct node_change; 0.3.0 does not */
-	bool has_guard;			      /* in its fence_clientprobe; 0.3.0 has none */
-	bool lists_libvirt;		      /* its domains; 0.3.0 does not */
-	bool lists_domains;		      /* of Xen; 0.3.0 does not */
-	bool describes_host;		      /* node_op_host(); 0.4.0 does not */
-	bool serves_disks;		      /* node_op_source(), node_op_restore(); the same */
-	bool creates_disks;		      /* node_op_images(), node_blanks.h; the same */
+	bool lists_libvirt;		      /* its domains, to this caller */
 };
 
 struct node_group {
@@ -74,10 +69,10 @@ struct node_look {
 /* Opens it at the first call.  NULL: no node can be asked. */
 struct node_group *node_look(struct node_look *l, const struct ctl *ctl);
 
-/* Takes `request`.  *reply is a new reference or NULL; `reply` may be NULL. */
-enum ctl_exit node_group_call(struct node_group *g, struct node_member *m, json_t *request,
-			      json_t **reply, char *err, size_t err_bytes);
-/* The same for a request to the member's remusd. */
+enum ctl_exit node_group_call(struct node_group *g, struct node_member *m, struct node_exchange x,
+			      char *err, size_t err_bytes);
+/* A request to the member's remusd.  Takes `request`.  *reply is a new reference, which fits
+ * remusd_replies.h, or NULL; `reply` may be NULL. */
 enum ctl_exit node_group_ask(struct node_group *g, struct node_member *m, json_t *request,
 			     json_t **reply, char *err, size_t err_bytes);
 
@@ -87,13 +82,11 @@ const json_t *node_group_status(struct node_group *g, struct node_member *m);
 enum ctl_exit node_group_refresh(struct node_group *g, char *err, size_t err_bytes);
 struct node_member *node_group_primary(struct node_group *g);		       /* NULL: none */
 struct node_member *node_group_member(struct node_group *g, const char *name); /* the same */
-/* Refuses if a member's remusd, or one that is connected to it, is too old to reload. */
-enum ctl_exit node_group_check_versions(const struct node_group *g, char *err, size_t err_bytes);
 
 struct node_change {
 	const char *own;	    /* the administrator's text; NULL: each node's own was edited */
 	const struct node_key *key; /* NULL: it stays */
-	json_t *create;		    /* as node_blanks_plan() takes it; may be NULL */
+	json_t *create;		    /* of prepare_request; may be NULL */
 	bool trial;		    /* only check */
 	bool restart;		    /* no guest runs: each remusd restarts with the files */
 	bool adopts;		    /* libvirt has the disks here */

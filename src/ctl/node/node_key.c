@@ -18,7 +18,7 @@
 struct key_step {
 	const char *path;
 	char other[PATH_MAX], spare[PATH_MAX + 8]; /* the latter is durable_file_write()'s */
-	char *key;				   /* of the request; NULL: none */
+	const void *key;			   /* of the request; NULL: none */
 	size_t key_bytes;
 	struct key_pair has;
 };
@@ -83,7 +83,8 @@ static int change(const struct key_step *s, const char *step, char *err, size_t 
 	else if (strcmp(step, "forget") == 0)
 		rc = forget(s);
 	else
-		return set_err(err, err_bytes, -EBADMSG, "invalid step '%.20s' for a key", step);
+		return set_err(err, err_bytes, -EBADMSG,
+			       "the step %s needs a 'key' of a valid length", step);
 	if (rc == -ENOKEY)
 		return set_err(err, err_bytes, rc,
 			       "%s has another key than the node that runs this command: copy that "
@@ -94,38 +95,31 @@ static int change(const struct key_step *s, const char *step, char *err, size_t 
 				 s->other, strerror(-rc));
 }
 
-int node_key_step(const struct node_files *f, const struct vm_config *cfg, const json_t *request,
-		  json_t *reply, char *err, size_t err_bytes)
+static int serve_key(struct node_call *c, const struct key_request *q, struct key_reply *r)
 {
-	const char *step = show_str(request, "step");
-	struct key_step s = { 0 };
-	bool shared;
+	struct key_step s = { .path = c->conf.cfg->key_file,
+			      .key = q->key.data,
+			      .key_bytes = q->key.bytes };
+	const bool looks = strcmp(q->step, "look") == 0;
 	int rc;
 
-	if (cfg == NULL)
-		return set_err(err, err_bytes, -ENOENT, "%s is missing or invalid", f->conf);
-	s.path = cfg->key_file;
-	shared = is_shared(f, cfg);
-	if (json_object_set_new(reply, "key_file", json_string(s.path)) < 0 ||
-	    json_object_set_new(reply, "shared", json_boolean(shared)) < 0)
-		return set_err(err, err_bytes, -EINVAL, "the path of key_file is not UTF-8");
-	if (shared && strcmp(step, "look") != 0)
-		return set_err(err, err_bytes, -EPERM,
-			       "%s is a link, or may be the key of another VM too: give each VM a "
-			       "plain file of its own",
-			       s.path);
+	r->key_file = s.path;
+	r->shared = is_shared(c->files, c->conf.cfg);
+	if (r->shared && !looks)
+		return NODE_FAIL(
+			c, -EPERM,
+			"%s is a link, or may be the key of another VM too: give each VM a "
+			"plain file of its own",
+			s.path);
 	snprintf(s.other, sizeof(s.other), "%s" KEY_FILE_OTHER, s.path);
 	snprintf(s.spare, sizeof(s.spare), "%s.new", s.other);
-	s.key = config_doc_unpack(json_object_get(request, "key"), &s.key_bytes);
-	rc = key_file_read_pair(s.path, &s.has, err, err_bytes);
-	if (rc == 0 && s.key != NULL &&
-	    json_object_set_new(reply, "has_it",
-				json_boolean(is_wanted(&s, s.has.key, s.has.key_bytes) ||
-					     is_wanted(&s, s.has.other, s.has.other_bytes))) < 0)
-		rc = set_err(err, err_bytes, -ENOMEM, "out of memory");
-	if (rc == 0 && strcmp(step, "look") != 0)
-		rc = change(&s, step, err, err_bytes);
-	free(s.key);
+	rc = key_file_read_pair(s.path, &s.has, NODE_ERR(c));
+	r->has_it = rc == 0 && s.key != NULL &&
+		    (is_wanted(&s, s.has.key, s.has.key_bytes) ||
+		     is_wanted(&s, s.has.other, s.has.other_bytes));
+	if (rc == 0 && !looks)
+		rc = change(&s, q->step, NODE_ERR(c));
 	explicit_bzero(&s.has, sizeof(s.has));
 	return rc;
 }
+NODE_DEFINE(key, "key", nullptr, NODE_LOCK | NODE_CONFIG);

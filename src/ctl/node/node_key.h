@@ -10,13 +10,12 @@
 #ifndef REMUS_NODE_KEY_H
 #define REMUS_NODE_KEY_H
 
-#include "node_files.h"
+#include "node_session.h"
 
-/* The operation "key", under the lock.  The request has "step", and for offer and use a "key".
- * Each reply has "key_file", and that of the step "look" also "shared": another VM, or the
- * witnesses, may use that file.  "has_it" is about the request's key, before the step.
- * 0, or -errno with a line. */
-int node_key_step(const struct node_files *f, const struct vm_config *cfg, const json_t *request,
-		  json_t *reply, char *err, size_t err_bytes);
+/* The steps offer and use need a `key`; `has_it` is about that, before the step.  `shared`: another VM, or
+ * the witnesses, may use that file, so only the step look is allowed. */
+MESSAGE(key_request, (WORD, step, NEEDED, "look offer use forget"), (BYTES, key, NULLABLE));
+MESSAGE(key_reply, (TEXT, key_file, NEEDED), (BOOL, shared, NEEDED), (BOOL, has_it, OPTIONAL));
+NODE_DECLARE(key, key_request, key_reply);
 
 #endif

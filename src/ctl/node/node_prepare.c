@@ -16,30 +16,12 @@
 #include "node_remove.h"
 #include "util.h"
 
-/* A member of the request; 0 also if it is null. */
-static int take_doc(struct node_call *c, const char *member, const char *path, struct config_doc *d)
+static int check_unchanged(struct node_call *c, const char *was, const char *path, const char *now)
 {
-	const json_t *j = json_object_get(c->request, member);
-	size_t bytes = 0;
-	char *text = config_doc_unpack(j, &bytes);
-
-	if (json_is_string(j) && (text == NULL || strlen(text) != bytes)) {
-		free(text);
-		return set_err(c->err, sizeof(c->err), -EBADMSG, "'%s' is not a string", member);
-	}
-	return config_doc_set(d, c->files->vm, path, text, c->err, sizeof(c->err));
-}
-
-static int check_unchanged(struct node_call *c, const char *member, const char *path,
-			   const char *now)
-{
-	char *was = config_doc_unpack(json_object_get(c->request, member), NULL);
-	bool same = config_doc_same(was, now);
-
-	free(was);
-	return same ? 0 :
-		      set_err(c->err, sizeof(c->err), -ESTALE,
-			      "%s has just been changed: run the command again", path);
+	return config_doc_same(was, now) ?
+		       0 :
+		       NODE_FAIL(c, -ESTALE, "%s has just been changed: run the command again",
+				 path);
 }
 
 static void add_line(void *list, const char *line)
@@ -85,14 +67,14 @@ static void forget_lines(struct vm_config *cfg)
 		cfg->nic[i].line = 0;
 }
 
-static void fit_without_files(const struct node_call *c, const struct vm_config *cfg, json_t *list)
+static void fit_without_files(const struct node_call *c, const struct prepare_request *q,
+			      const struct vm_config *cfg, json_t *list)
 {
 	struct vm_config *copy = malloc(sizeof(*copy));
 
 	if (copy != NULL)
 		*copy = *cfg;
-	if (copy != NULL && json_is_true(json_object_get(c->request, "adopts")) &&
-	    host_fit_omit_missing(copy, cfg->self))
+	if (copy != NULL && q->adopts && host_fit_omit_missing(copy, cfg->self))
 		(void)host_fit_and_try(copy, cfg->self, c->files->dir, on_finding, list);
 	else
 		host_fit_network(cfg, cfg->self, c->files->dir, on_finding, list);
@@ -100,11 +82,10 @@ static void fit_without_files(const struct node_call *c, const struct vm_config 
 }
 
 /* A node outside `pair` has nothing to run. */
-static void find_problems(const struct node_call *c, const char *path, const char *text,
-			  uint32_t created, json_t *list)
+static void find_problems(const struct node_call *c, const struct prepare_request *q,
+			  const char *path, const char *text, uint32_t created, json_t *list)
 {
-	const bool lacks_files = json_is_true(json_object_get(c->request, "lacks_files"));
-	bool with_files = !lacks_files && !json_is_string(json_object_get(c->request, "key"));
+	bool with_files = !q->lacks_files && q->key.data == NULL;
 	struct vm_config *cfg;
 	char err[1024];
 	int self;
@@ -115,18 +96,16 @@ static void find_problems(const struct node_call *c, const char *path, const cha
 		add_line(list, err);
 		return;
 	}
-	cfg->libvirt_has_disks = c->session->owner &&
-				 json_is_true(json_object_get(c->request, "adopts"));
+	cfg->libvirt_has_disks = c->session->owner && q->adopts;
 	cfg->creates_disks = created;
-	cfg->attaches_disk = json_is_true(json_object_get(c->request, "attaches")) &&
-			     node_has_remusd(cfg->name);
-	if (json_is_true(json_object_get(c->request, "adopts")))
+	cfg->attaches_disk = q->attaches && node_has_remusd(cfg->name);
+	if (q->adopts)
 		forget_lines(cfg);
 	self = node_self(cfg);
 	if (self >= 0)
 		self = vm_config_self(cfg, cfg->listed[self].name, err, sizeof(err));
-	if (self >= 0 && lacks_files)
-		fit_without_files(c, cfg, list);
+	if (self >= 0 && q->lacks_files)
+		fit_without_files(c, q, cfg, list);
 	else if (self >= 0)
 		(void)host_fit_and_try(cfg, self, c->files->dir, on_finding, list);
 	vm_config_free(cfg);
@@ -163,17 +142,18 @@ static void check_new_interfaces(const struct vm_config *now, const struct vm_co
 }
 
 /* A problem that the node has already must not block a change, which may be its repair. */
-static void check_host(const struct node_call *c, const struct config_doc *conf,
-		       const struct config_doc *next, uint32_t created, json_t *problems)
+static void check_host(const struct node_call *c, const struct prepare_request *q,
+		       const struct config_doc *conf, const struct config_doc *next,
+		       uint32_t created, json_t *problems)
 {
 	json_t *found = json_array(), *old = json_array(), *line;
 	size_t i;
 
-	find_problems(c, c->files->conf, conf->text, next->text == NULL ? created : 0, found);
-	find_problems(c, c->files->next, next->text, created, found);
+	find_problems(c, q, c->files->conf, conf->text, next->text == NULL ? created : 0, found);
+	find_problems(c, q, c->files->next, next->text, created, found);
 	if (json_array_size(found) > 0) {
-		find_problems(c, c->files->conf, c->conf.text, 0, old);
-		find_problems(c, c->files->next, c->next.text, 0, old);
+		find_problems(c, q, c->files->conf, c->conf.text, 0, old);
+		find_problems(c, q, c->files->next, c->next.text, 0, old);
 	}
 	json_array_foreach(found, i, line)
 		if (!has_finding(old, line))
@@ -186,14 +166,13 @@ static void check_host(const struct node_call *c, const struct config_doc *conf,
 	json_decref(old);
 }
 
-static int check_key(struct node_call *c, const struct vm_config *cfg)
+static int check_key(struct node_call *c, const struct prepare_request *q,
+		     const struct vm_config *cfg)
 {
-	const json_t *key = json_object_get(c->request, "key");
-	size_t bytes = 0;
+	const size_t bytes = q->key.bytes;
 
-	if (!json_is_string(key))
+	if (q->key.data == NULL)
 		return 0;
-	free(config_doc_unpack(key, &bytes));
 	if (bytes < VM_KEY_BYTES_MIN || bytes > VM_KEY_BYTES_MAX)
 		return set_err(c->err, sizeof(c->err), -EINVAL, "invalid key length: %zu bytes",
 			       bytes);
@@ -216,18 +195,18 @@ static int check_key(struct node_call *c, const struct vm_config *cfg)
 
 /* The owner's files have lines from other nodes too, unless they are edits of its own.  "own" is
  * the text that the owner wrote. */
-static int judge(struct node_call *c, const struct config_doc *conf, const struct config_doc *next,
-		 json_t *blanks)
+static int judge(struct node_call *c, const struct prepare_request *q,
+		 const struct config_doc *conf, const struct config_doc *next, json_t *blanks,
+		 json_t *problems)
 {
 	const struct vm_config *trusted[NODE_TRUSTED] = { c->conf.cfg, c->next.cfg };
 	struct config_doc own = { 0 };
-	json_t *problems = json_array();
 	unsigned int refusals = 0;
 	uint32_t created = 0;
-	int rc = node_put(c, "problems", problems);
+	int rc = problems != NULL ? 0 : NODE_FAIL(c, -ENOMEM, "out of memory");
 
 	if (rc == 0 && c->session->owner)
-		rc = take_doc(c, "own", c->files->conf, &own);
+		rc = config_doc_copy(&own, c->files->vm, c->files->conf, q->own, NODE_ERR(c));
 	trusted[2] = own.cfg;
 	if (rc == 0 && !c->session->of_cluster && (!c->session->owner || own.cfg != NULL)) {
 		refusals = node_allow(c->files, trusted, c->session->first.cfg, conf->cfg, add_line,
@@ -238,11 +217,10 @@ static int judge(struct node_call *c, const struct config_doc *conf, const struc
 	}
 	config_doc_free(&own);
 	if (rc == 0 && refusals == 0)
-		rc = node_blanks_plan(next->cfg != NULL ? next->cfg : conf->cfg,
-				      json_object_get(c->request, "create"), blanks, &created,
-				      NODE_ERR(c));
+		rc = node_blanks_plan(next->cfg != NULL ? next->cfg : conf->cfg, q->create, blanks,
+				      &created, NODE_ERR(c));
 	if (rc == 0 && refusals == 0)
-		check_host(c, conf, next, created, problems);
+		check_host(c, q, conf, next, created, problems);
 	if (rc == 0 && refusals + json_array_size(problems) > 0)
 		rc = set_err(
 			c->err, sizeof(c->err), -EPERM,
@@ -251,14 +229,12 @@ static int judge(struct node_call *c, const struct config_doc *conf, const struc
 	return rc;
 }
 
-static int record(struct node_call *c, const struct config_doc *conf, const struct config_doc *next,
-		  json_t *blanks)
+static int record(struct node_call *c, const struct prepare_request *q, json_t *blanks)
 {
-	json_t *key = json_object_get(c->request, "key");
-	json_t *change = json_pack("{s:s, s:o, s:o, s:O, s:O}", "id", show_str(c->request, "id"),
-				   "conf", config_doc_pack_text(conf->text), "next",
-				   config_doc_pack_text(next->text), "key",
-				   key != NULL ? key : json_null(), "blanks", blanks);
+	json_t *change = json_pack("{s:s, s:o, s:o, s:o, s:O}", "id", q->id, "conf",
+				   config_doc_pack_text(q->conf), "next",
+				   config_doc_pack_text(q->next), "key",
+				   config_doc_pack(q->key.data, q->key.bytes), "blanks", blanks);
 	int rc = change == NULL ? set_err(c->err, sizeof(c->err), -ENOMEM, "out of memory") :
 				  node_files_prepare(c->files, change, c->err, sizeof(c->err));
 
@@ -266,7 +242,7 @@ static int record(struct node_call *c, const struct config_doc *conf, const stru
 	return rc;
 }
 
-static int list_images(struct node_call *c, const struct vm_config *cfg)
+static json_t *list_images(const struct vm_config *cfg)
 {
 	json_t *images = json_array();
 	int self = node_self(cfg);
@@ -278,102 +254,47 @@ static int list_images(struct node_call *c, const struct vm_config *cfg)
 
 		json_array_append_new(images, json_integer(there ? (json_int_t)image.bytes : -1));
 	}
-	return node_put(c, "images", images);
+	return images;
 }
 
-int node_op_prepare(struct node_call *c)
+static int serve_prepare(struct node_call *c, const struct prepare_request *q,
+			 struct prepare_reply *r)
 {
 	struct config_doc conf = { 0 }, next = { 0 };
 	json_t *blanks = json_array();
-	int rc = check_unchanged(c, "old_conf", c->files->conf, c->conf.text);
+	int rc = check_unchanged(c, q->old_conf, c->files->conf, c->conf.text);
 
+	r->problems = message_own(r, json_array());
 	if (rc == 0)
-		rc = check_unchanged(c, "old_next", c->files->next, c->next.text);
+		rc = check_unchanged(c, q->old_next, c->files->next, c->next.text);
 	if (rc == 0)
-		rc = take_doc(c, "conf", c->files->conf, &conf);
+		rc = config_doc_copy(&conf, c->files->vm, c->files->conf, q->conf, NODE_ERR(c));
 	if (rc == 0)
-		rc = take_doc(c, "next", c->files->next, &next);
-	if (rc == 0 && conf.cfg == NULL) {
-		rc = -EBADMSG;
-		set_err(c->err, sizeof(c->err), rc, "the request has no configuration");
-	}
+		rc = config_doc_copy(&next, c->files->vm, c->files->next, q->next, NODE_ERR(c));
 	if (rc == 0)
-		rc = check_key(c, conf.cfg);
+		rc = check_key(c, q, conf.cfg);
 	if (rc == 0)
-		rc = judge(c, &conf, &next, blanks);
-	if (rc == 0 && *show_str(c->request, "id") == '\0')
-		rc = list_images(c, conf.cfg);
-	if (rc == 0 && *show_str(c->request, "id") != '\0')
-		rc = record(c, &conf, &next, blanks);
+		rc = judge(c, q, &conf, &next, blanks, r->problems);
+	if (rc == 0 && q->id[0] == '\0')
+		r->images = message_own(r, list_images(conf.cfg));
+	else if (rc == 0)
+		rc = record(c, q, blanks);
 	json_decref(blanks);
 	config_doc_free(&conf);
 	config_doc_free(&next);
 	return rc;
 }
+NODE_DEFINE(prepare, "prepare", nullptr, NODE_LOCK);
 
-/* A volume would take too long to read, so one that begins with zeroes stays in doubt. */
-static json_t *describe_image(const struct vm_disk *d, const char *path)
+static int serve_check(struct node_call *c, const struct check_request *q, struct check_reply *r)
 {
-	struct workplace scratch;
-	struct disk_image image;
-	char ignored[8]; /* the disk then stays in doubt */
-	struct stat st;
-	json_t *j;
+	const struct prepare_request as_it_is = {};
 
-	if (lstat(path, &st) < 0 && errno == ENOENT)
-		return json_null();
-	if (disk_image_peek(path, &image) < 0)
-		return json_object();
-	j = json_pack("{s:I}", "bytes", (json_int_t)image.bytes);
-	if ((image.device && image.blank) ||
-	    workplace_open(&scratch, NULL, ignored, sizeof(ignored)) < 0)
-		return j;
-	json_object_set_new(
-		j, "blank",
-		json_boolean(disk_has_no_data(path, d->format == VM_DISK_QCOW2, scratch.path)));
-	workplace_close(&scratch);
-	return j;
-}
-
-static void ignore_refusal(void *ctx, const char *line)
-{
-	(void)ctx;
-	(void)line; /* "prepare" reports it */
-}
-
-int node_op_images(struct node_call *c)
-{
-	const struct vm_config *trusted[NODE_TRUSTED] = { c->conf.cfg, c->next.cfg };
-	const uint64_t disks = (uint64_t)show_num(c->request, "disks");
-	struct config_doc doc = { 0 };
-	json_t *images = json_array();
-	int self = -1, rc = node_put(c, "images", images);
-
-	if (rc == 0)
-		rc = take_doc(c, "conf", c->files->conf, &doc);
-	if (doc.cfg != NULL &&
-	    (c->session->owner || c->session->of_cluster ||
-	     node_allow(c->files, trusted, NULL, doc.cfg, ignore_refusal, NULL) == 0))
-		self = node_self(doc.cfg);
-	for (unsigned int i = 0; self >= 0 && i < doc.cfg->disks; i++) {
-		const struct vm_disk *d = &doc.cfg->disk[i];
-
-		json_array_append_new(
-			images, (disks >> i & 1) == 0 ?
-					json_null() :
-					describe_image(d, vm_disk_path(d, (unsigned int)self)));
-	}
-	config_doc_free(&doc);
-	return rc;
-}
-
-int node_op_check(struct node_call *c)
-{
-	json_t *problems = json_array();
-
-	if (json_is_true(json_object_get(c->request, "next_boot")) && c->next.text != NULL)
-		find_problems(c, c->files->next, c->next.text, 0, problems);
+	r->problems = message_own(r, json_array());
+	if (q->next_boot && c->next.text != NULL)
+		find_problems(c, &as_it_is, c->files->next, c->next.text, 0, r->problems);
 	else
-		find_problems(c, c->files->conf, c->conf.text, 0, problems);
-	return node_put(c, "problems", problems);
+		find_problems(c, &as_it_is, c->files->conf, c->conf.text, 0, r->problems);
+	return 0;
 }
+NODE_DEFINE(check, "check", nullptr, NODE_CONFIG);

@@ -37,27 +37,11 @@
 struct removal {
 	const struct node_files *files;
 	const struct vm_config *const *cfg;
-	json_t *reply, *left;
+	struct remove_reply *reply;
 	char *err;
 	size_t err_bytes;
 	bool erases; /* the files may have guest data */
 };
-
-bool node_has_remusd(const char *vm)
-{
-	struct ipc_client *c = NULL;
-	char ignored[8];
-	int rc = ipc_connect(&c, vm, 1000, ignored, sizeof(ignored));
-
-	if (rc == 0)
-		ipc_disconnect(c);
-	return rc != -ENOENT;
-}
-
-bool node_has_preserved(const struct vm_config *c)
-{
-	return c != NULL && kept_waits(c);
-}
 
 /* Neither remove nor export is an order to end a copy, so only a void one may go. */
 static struct discard_permit decide_removal(enum copy_kind kind, const json_t *status,
@@ -219,7 +203,8 @@ static int reply_summary(const struct removal *r)
 	if (rc != 0)
 		return rc;
 	disk_summary_to_hex(hex, &s);
-	if (json_object_set_new(r->reply, "disks", json_string(hex)) < 0)
+	r->reply->disks = message_copy_text(r->reply, hex);
+	if (r->reply->disks == NULL)
 		return set_err(r->err, r->err_bytes, -ENOMEM, "out of memory");
 	return 0;
 }
@@ -250,15 +235,13 @@ static int step_stop(const struct removal *r, bool with_disks)
 	if (fd < 0)
 		return fd;
 	if (ticket_load(&t, node_ticket_path(c, path), ignored, sizeof(ignored)) == 0) {
-		json_object_set_new(r->reply, "generation", json_integer((json_int_t)t.generation));
-		json_object_set_new(r->reply, "ticket", json_integer(t.state));
-		json_object_set_new(r->reply, "holder", json_string(t.holder));
+		r->reply->generation = t.generation;
+		r->reply->ticket = t.state;
+		r->reply->holder = message_copy_text(r->reply, t.holder);
 	}
 	if (c->stored > 0 && !c->shared)
 		rc = with_disks ? reply_summary(r) : bring_back_disks(r);
-	if (json_object_set_new(r->reply, "unwritten",
-				json_boolean(store_file_has(c, "journal", has_writes))) < 0)
-		rc = set_err(r->err, r->err_bytes, -ENOMEM, "out of memory");
+	r->reply->unwritten = store_file_has(c, "journal", has_writes);
 	close(fd);
 	return rc;
 }
@@ -269,7 +252,8 @@ static void leave(const struct removal *r, const char *path, const char *why)
 {
 	char clean[PATH_MAX];
 
-	json_object_set_new(r->left, text_clean(path, clean, sizeof(clean)), json_string(why));
+	json_object_set_new(r->reply->left, text_clean(path, clean, sizeof(clean)),
+			    json_string(why));
 }
 
 /* The disks, then one that is half attached, then NULL. */
@@ -539,25 +523,22 @@ static int step_config(const struct removal *r)
 	return rc;
 }
 
-int node_remove(const struct node_files *f, const struct vm_config *const cfg[2], const char *step,
-		uint64_t next_vm_id, json_t *reply, char *err, size_t err_bytes)
+static int serve_remove(struct node_call *c, const struct remove_request *q,
+			struct remove_reply *reply)
 {
-	struct removal r = { f, cfg, reply, json_object(), err, err_bytes, false };
+	const struct vm_config *const cfg[2] = { c->conf.cfg, c->next.cfg };
+	const struct removal r = { c->files, cfg, reply, NODE_ERR(c), false };
 
-	if (json_object_set_new(reply, "left", r.left) < 0)
-		return set_err(err, err_bytes, -ENOMEM, "out of memory");
-	if (cfg[0] == NULL && access(f->conf, F_OK) == 0)
-		return set_err(err, err_bytes, -EINVAL,
-			       "%s is invalid: 'remusctl apply %s' repairs it", f->conf, f->vm);
+	reply->left = message_own(reply, json_object());
+	if (cfg[0] == NULL && access(c->files->conf, F_OK) == 0)
+		return NODE_FAIL(c, -EINVAL, "%s is invalid: 'remusctl apply %s' repairs it",
+				 c->files->conf, c->files->vm);
 	if (cfg[0] == NULL)
 		return 0;
-	if (strcmp(step, "stop") == 0)
-		return step_stop(&r, false);
-	if (strcmp(step, "disks") == 0)
-		return step_stop(&r, true);
-	if (strcmp(step, "state") == 0)
-		return step_state(&r, next_vm_id);
-	if (strcmp(step, "config") == 0)
+	if (strcmp(q->step, "state") == 0)
+		return step_state(&r, q->next_vm_id);
+	if (strcmp(q->step, "config") == 0)
 		return step_config(&r);
-	return set_err(err, err_bytes, -ENOSYS, "remove has no step '%.40s'", step);
+	return step_stop(&r, strcmp(q->step, "disks") == 0);
 }
+NODE_DEFINE(remove, "remove", nullptr, NODE_LOCK);

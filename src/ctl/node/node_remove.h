@@ -4,11 +4,8 @@
 #define REMUS_NODE_REMOVE_H
 
 #include "node_files.h"
-
-/* Does a remusd of the VM exist here, even one that does not answer? */
-bool node_has_remusd(const char *vm);
-/* Does a guest or a replica wait for the next remusd?  `c` may be NULL. */
-bool node_has_preserved(const struct vm_config *c);
+#include "node_session.h"
+#include "ticket.h"
 
 /* The steps, each of which all nodes finish before the next:
  *
@@ -19,10 +16,13 @@ bool node_has_preserved(const struct vm_config *c);
  *	"state"	  removes all but the configuration and the key; "left" lists the images.  A
  *		  `next_vm_id` above 0 is left for the next VM of that name (ticket.h)
  *	"config"  removes those; "left" lists a key that stays
- *
- * `cfg` is NAME.conf and NAME.conf.next, or NULL for either.  0, or -errno with a line. */
-int node_remove(const struct node_files *f, const struct vm_config *const cfg[2], const char *step,
-		uint64_t next_vm_id, json_t *reply, char *err, size_t err_bytes);
+ */
+MESSAGE(remove_request, (WORD, step, NEEDED, "stop disks state config"),
+	(COUNT, next_vm_id, OPTIONAL, INT64_MAX / GENERATIONS_PER_VM));
+MESSAGE(remove_reply, (LINE_MAP, left, NEEDED), (COUNT, generation, OPTIONAL, INT64_MAX),
+	(COUNT, ticket, OPTIONAL, TICKET_ALONE), (LINE, holder, OPTIONAL),
+	(BOOL, unwritten, OPTIONAL), (TEXT, disks, OPTIONAL));
+NODE_DECLARE(remove, remove_request, remove_reply);
 
 /* Why the VM cannot be removed from a node with this status (which may be NULL); NULL: it can. */
 const char *node_remove_obstacle(const json_t *status, bool preserved);

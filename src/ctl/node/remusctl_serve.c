@@ -33,6 +33,7 @@
 #include "log.h"
 #include "node_group.h"
 #include "node_witness.h"
+#include "operations.h"
 #include "signals.h"
 #include "util.h"
 
@@ -71,17 +72,6 @@ static bool decide_place(const struct server *s, int place, uint64_t outcome)
 	return atomic_compare_exchange_strong(&s->word[place], &expected, outcome);
 }
 
-/* The service holds a shared lock on the directory. */
-bool ctl_is_served(const char *config_dir)
-{
-	int fd = open(config_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	bool served = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB) < 0;
-
-	if (fd >= 0)
-		close(fd);
-	return served;
-}
-
 /* ---- a connection ---- */
 
 static int authenticate(struct node_link **link, struct node_session *s, struct apart *apart,
@@ -110,13 +100,13 @@ static int authenticate(struct node_link **link, struct node_session *s, struct 
 static void log_request(const struct node_session *s, const char *host, const json_t *request,
 			const json_t *reply)
 {
-	const char *op = show_str(request, "op");
+	const struct reply_head result = reply_head_of(reply);
+	const char *op = request_head_of(request).op;
 	char clean[64];
 
 	text_clean(op, clean, sizeof(clean));
-	if (!json_is_true(json_object_get(reply, "ok")) && strcmp(op, "remusd") != 0)
-		qb_log(LOG_WARNING, "%s: %s from %s: %s", s->files.vm, clean, host,
-		       show_str(reply, "error"));
+	if (!result.ok && strcmp(op, "remusd") != 0)
+		qb_log(LOG_WARNING, "%s: %s from %s: %s", s->files.vm, clean, host, result.error);
 	else if (strcmp(op, "commit") == 0 || strcmp(op, "remove") == 0)
 		qb_log(LOG_NOTICE, "%s: %s from %s: done", s->files.vm, clean, host);
 }
@@ -128,7 +118,7 @@ static void answer(struct node_session *s, struct node_link *link, const char *h
 	int rc;
 
 	while ((rc = node_link_receive(link, &request, -1, err, sizeof(err))) == 0) {
-		json_t *reply = node_session_do(s, request);
+		json_t *reply = node_session_do(s, node_operations, request);
 
 		log_request(s, host, request, reply);
 		rc = node_link_send(link, reply, SEND_MS, err, sizeof(err));

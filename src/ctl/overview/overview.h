@@ -12,19 +12,33 @@
 #ifndef REMUS_OVERVIEW_H
 #define REMUS_OVERVIEW_H
 
+#include "node_session.h"
 #include "remusctl.h"
+#include "remusd_replies.h"
 
 #define OVERVIEW_HOST_MS 1000	   /* between two reports of a host */
 #define OVERVIEW_PACEMAKER_MS 2000 /* between two of Pacemaker */
+
+/* A VM's status on one host.  It is empty if no remusd runs, or has only an `error`.  No counter is in it,
+ * so a report changes only when there is news. */
+MESSAGE(vm_report, STATUS_FACTS, (INT, percent, OPTIONAL, -1, 100),
+	(COUNT, since, OPTIONAL, INT64_MAX), (LINE, error, OPTIONAL));
+MESSAGE(witness_report, (BOOL, responds, NEEDED), (LINE, why, NEEDED));
+
+/* `brief`: only whether the host responds. */
+MESSAGE(overview_request, (BOOL, witnesses, OPTIONAL), (BOOL, brief, OPTIONAL));
+MESSAGE(overview_reply, (MAP, vms, NEEDED, vm_report), (MAP, witnesses, OPTIONAL, witness_report));
+NODE_DECLARE(overview, overview_request, overview_reply);
+
+/* That reply, or an `error`; with `alive` if the host has refused the connection or the request. */
+MESSAGE(host_report, (MAP, vms, OPTIONAL, vm_report), (MAP, witnesses, OPTIONAL, witness_report),
+	(LINE, error, OPTIONAL), (BOOL, alive, OPTIONAL));
 
 /* ---- overview_judge.c: pure ---- */
 
 /* Every report may be {"error": LINE} instead. */
 struct overview_facts {
-	/* By name: {"vms": {NAME: STATUS}, "witnesses": {NAME: {"responds", "why"}}}.  STATUS has some
-	 * members of remus-status(7), and "since"; it is empty if no remusd runs, or has an "error".  A
-	 * host's error comes with "alive" if the host has refused the connection. */
-	json_t *hosts;
+	json_t *hosts; /* a host_report by name */
 	/* {"hosts": {NAME: STATE}, "vms": {NAME: {"resource", "disabled", "unmanaged", "primary",
 	 * "waits", "forced_off", "disks", "failure"}}, "stops_all", "obstacle", "fencing", "fencing_advice"}.
 	 * "obstacle" is why Pacemaker would not recover from a host's loss. */

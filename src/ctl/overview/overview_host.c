@@ -20,33 +20,6 @@
 
 /* ---- on the host ---- */
 
-/* No counter is among them, so a report changes only when there is news. */
-static const char *const members[] = {
-	"vm",
-	"node",
-	"peer",
-	"role",
-	"state",
-	"reason",
-	"link_up",
-	"unfit",
-	"generation",
-	"ticket",
-	"untried",
-	"ticket_leads",
-	"witnesses",
-	"waits_for",
-	"output_held",
-	"protection_off",
-	"unreachable",
-	"disks",
-	"disks_conflict",
-	"last_writes",
-	"guest_sleeps",
-	"guest_starts",
-	"config_next_boot",
-};
-
 static int64_t now_real_ms(void)
 {
 	struct timespec now;
@@ -57,25 +30,12 @@ static int64_t now_real_ms(void)
 
 static json_t *digest_of(const json_t *status)
 {
-	const long long unprotected_ms = show_num(status, "unprotected_ms");
-	json_t *digest = json_pack(
-		"{s:{s:s}, s:i, s:I}", "gate", "state",
-		show_str(json_object_get(status, "gate"), "state"), "percent", show_percent(status),
-		"since",
-		(json_int_t)(unprotected_ms > 0 ? (now_real_ms() - unprotected_ms) / 1000 : 0));
+	const int64_t unprotected_ms = (int64_t)remusd_status_of(status).unprotected_ms;
+	struct vm_report digest = vm_report_of(status);
 
-	for (size_t i = 0; i < ARRAY_LEN(members); i++) {
-		json_t *value = json_object_get(status, members[i]);
-
-		if (value == NULL || json_is_false(value) ||
-		    (json_is_string(value) && json_string_length(value) == 0))
-			continue;
-		if (json_object_set(digest, members[i], value) < 0) {
-			json_decref(digest);
-			return NULL;
-		}
-	}
-	return digest;
+	digest.percent = show_percent(status);
+	digest.since = unprotected_ms > 0 ? (uint64_t)(now_real_ms() - unprotected_ms) / 1000 : 0;
+	return vm_report_json(&digest);
 }
 
 /* A witness responds if it does so for every VM.  -EIO: remusd has not answered. */
@@ -89,14 +49,13 @@ static int add_witnesses(const struct ctl *ctl, json_t *all)
 	if (ctl_request(ctl, json_pack("{s:s, s:b}", "cmd", "witnesses", "take", 0), &census,
 			ignored, sizeof(ignored)) != CTL_DONE)
 		rc = -EIO;
-	json_array_foreach(json_object_get(census, "witnesses"), i, w) {
-		const bool responds = json_is_true(json_object_get(w, "responds"));
+	json_array_foreach(remusd_census_of(census).witnesses, i, w) {
+		const struct census_witness seen = census_witness_of(w);
+		const struct witness_report report = { .responds = seen.responds, .why = seen.why };
 
-		if (responds && json_object_get(all, show_str(w, "name")) != NULL)
+		if (seen.responds && json_object_get(all, seen.name) != NULL)
 			continue;
-		if (json_object_set_new(all, show_str(w, "name"),
-					json_pack("{s:b, s:s}", "responds", responds, "why",
-						  show_str(w, "why"))) < 0)
+		if (json_object_set_new(all, seen.name, witness_report_json(&report)) < 0)
 			rc = -ENOMEM;
 	}
 	json_decref(census);
@@ -136,23 +95,22 @@ static bool names_vm(const char *config_dir, const char *file, char vm[NAME_MAX 
 	return vm_name_ok(vm) && !standing_is_witness_file(config_dir, vm);
 }
 
-int node_op_overview(struct node_call *c)
+static int serve_overview(struct node_call *c, const struct overview_request *q,
+			  struct overview_reply *r)
 {
-	json_t *vms = json_object(), *witnesses = NULL;
 	char vm[NAME_MAX + 1];
 	const struct ctl ctl = {
 		.config_dir = c->ctl.config_dir, .cmd = "status", .vm = vm, .timeout_ms = REMUSD_MS
 	};
 	const struct dirent *e;
-	int rc = node_put(c, "vms", vms);
+	int rc = 0;
 	DIR *dir;
 
-	if (rc == 0 && json_is_true(json_object_get(c->request, "witnesses"))) {
-		witnesses = json_object();
-		rc = node_put(c, "witnesses", witnesses);
-	}
-	if (rc < 0 || json_is_true(json_object_get(c->request, "brief")))
-		return rc;
+	r->vms = message_own(r, json_object());
+	if (q->witnesses)
+		r->witnesses = message_own(r, json_object());
+	if (q->brief)
+		return 0;
 	dir = opendir(ctl.config_dir);
 	if (dir == NULL && errno == ENOENT)
 		return 0;
@@ -160,10 +118,11 @@ int node_op_overview(struct node_call *c)
 		return NODE_FAIL(c, -errno, "cannot read %s: %s", ctl.config_dir, strerror(errno));
 	while (rc == 0 && (e = readdir(dir)) != NULL)
 		if (names_vm(ctl.config_dir, e->d_name, vm))
-			rc = add_vm(&ctl, vms, witnesses);
+			rc = add_vm(&ctl, r->vms, r->witnesses);
 	closedir(dir);
 	return rc < 0 ? NODE_FAIL(c, rc, "out of memory") : 0;
 }
+NODE_DEFINE(overview, "overview", nullptr, NODE_CLUSTER);
 
 /* ---- the process that asks ---- */
 
@@ -193,20 +152,10 @@ static int connect_host(struct asker *a, char *why, size_t why_bytes)
 	return reconcile_connect(r, n, &a->link, why, why_bytes);
 }
 
-static json_t *ask_other(struct asker *a, const json_t *request)
+static json_t *report_lost(struct asker *a, int rc, const char *why)
 {
-	char why[400] = "", line[1024];
-	json_t *reply = NULL;
-	int rc = 0;
+	char line[1100];
 
-	if (a->link == NULL)
-		rc = connect_host(a, why, sizeof(why));
-	if (rc == 0)
-		rc = node_link_send(a->link, request, REPLY_MS, why, sizeof(why));
-	if (rc == 0)
-		rc = node_link_receive(a->link, &reply, REPLY_MS, why, sizeof(why));
-	if (rc == 0)
-		return reply;
 	node_link_close(a->link);
 	a->link = NULL;
 	if (rc == -ECONNREFUSED)
@@ -218,39 +167,38 @@ static json_t *ask_other(struct asker *a, const json_t *request)
 			 "it does not accept the cluster's key: compare " COROSYNC_KEY);
 	else
 		snprintf(line, sizeof(line), "cannot reach its remus-node: %s", why);
-	reply = overview_error(line);
-	if (rc == -ECONNREFUSED || rc == -EACCES)
-		(void)json_object_set_new(reply, "alive", json_true()); /* or it counts as silent */
-	return reply;
+	return host_report_json(&(struct host_report){
+		.error = line, .alive = rc == -ECONNREFUSED || rc == -EACCES });
 }
 
-/* `more`: a flag of the request, or NULL. */
-static json_t *ask(struct asker *a, const char *more)
+static json_t *ask(struct asker *a, struct overview_request q)
 {
-	json_t *request = more != NULL ? json_pack("{s:s, s:b}", "op", "overview", more, 1) :
-					 json_pack("{s:s}", "op", "overview");
 	struct node_session own = { .owner = true };
-	json_t *reply;
+	MESSAGE_AUTO struct overview_reply r = {};
+	enum ctl_exit x = CTL_REFUSED;
+	char why[1024] = "";
+	int rc = a->is_self || a->link != NULL ? 0 : connect_host(a, why, sizeof(why));
+	const struct node_route route = { .own = a->is_self ? &own : NULL,
+					  .link = a->link,
+					  .timeout_ms = REPLY_MS };
 
-	if (a->is_self) {
-		node_files_init(&own.files, a->r.ctl.config_dir, a->r.ctl.vm);
-		reply = node_session_do(&own, request);
-		node_session_end(&own);
-	} else {
-		reply = ask_other(a, request);
-	}
-	json_decref(request);
-	if (json_is_false(json_object_get(reply, "ok")))		/* as from version 0.4.0 */
-		(void)json_object_set_new(reply, "alive", json_true()); /* or it counts as silent */
-	return reply;
+	node_files_init(&own.files, a->r.ctl.config_dir, a->r.ctl.vm);
+	if (rc == 0)
+		rc = node_exchange(route, op_overview(&q, &r), &x, why, sizeof(why));
+	node_session_end(&own);
+	if (rc < 0)
+		return report_lost(a, rc, why);
+	if (x != CTL_DONE)
+		return host_report_json(&(struct host_report){ .error = why, .alive = true });
+	return host_report_json(&(struct host_report){ .vms = r.vms, .witnesses = r.witnesses });
 }
 
 /* The last report again, unless the host fails. */
 static json_t *confirm(struct asker *a, json_t *last)
 {
-	json_t *reply = ask(a, "brief");
+	json_t *reply = ask(a, (struct overview_request){ .brief = true });
 
-	if (json_object_get(reply, "vms") == NULL || *show_str(reply, "error") != '\0')
+	if (host_report_of(reply).vms == NULL)
 		return reply;
 	json_decref(reply);
 	return json_incref(last);
@@ -265,7 +213,8 @@ static json_t *next_report(struct asker *a, json_t *last, unsigned int round, bo
 	if (!had_news && round % 2 != 0 &&
 	    json_object_size(json_object_get(last, "vms")) > MANY_VMS)
 		return confirm(a, last);
-	report = ask(a, had_news || round % CENSUS_ROUNDS == 0 ? "witnesses" : NULL);
+	report = ask(a, (struct overview_request){ .witnesses = had_news ||
+								round % CENSUS_ROUNDS == 0 });
 	if (known == NULL || json_object_get(report, "vms") == NULL ||
 	    json_object_get(report, "witnesses") != NULL ||
 	    json_object_set(report, "witnesses", known) == 0)

@@ -42,6 +42,11 @@ static void append(struct judge *j, json_t *array, json_t *value)
 	pool_need(&j->pool, json_array_append_new(array, value) == 0 ? array : NULL);
 }
 
+static bool is_said(const char *text)
+{
+	return *text != '\0';
+}
+
 static bool has(const json_t *object, const char *key)
 {
 	return *show_str(object, key) != '\0';
@@ -92,11 +97,12 @@ static json_t *judge_host(struct judge *j, const char *name)
 {
 	const json_t *report = json_object_get(j->f->hosts, name);
 	const char *listed = show_str(json_object_get(j->f->pacemaker, "hosts"), name);
-	const bool responds = json_object_get(report, "vms") != NULL && !has(report, "error");
-	const char *state = *listed != '\0' ? listed : "up", *why = show_str(report, "error");
+	const bool responds = json_object_get(report, "vms") != NULL &&
+			      !is_said(host_report_of(report).error);
+	const char *state = *listed != '\0' ? listed : "up", *why = host_report_of(report).error;
 	const char *action = "";
 
-	if (!responds && !flag(report, "alive") && !is_one_of(listed, "offline lost"))
+	if (!responds && !host_report_of(report).alive && !is_one_of(listed, "offline lost"))
 		state = "unknown";
 	if (same(state, "offline"))
 		why = responds ? "the cluster does not run there" : "";
@@ -129,9 +135,9 @@ static json_t *judge_witness(struct judge *j, const char *name)
 	json_object_foreach(j->f->hosts, host, report) {
 		const json_t *w = member2(report, "witnesses", name);
 
-		if (w != NULL && !flag(w, "responds")) {
+		if (w != NULL && !witness_report_of(w).responds) {
 			state = "silent";
-			why = show_str(w, "why");
+			why = witness_report_of(w).why;
 		} else if (w != NULL && same(state, "unknown")) {
 			state = "responds";
 		}
@@ -188,26 +194,26 @@ static struct evidence gather(struct judge *j, const char *vm)
 		const json_t *s = status_on(j, name, vm);
 		const struct status_view v = status_view(s), primary = status_view(e.primary);
 
-		if (has(s, "error"))
-			e.doubt = TEXT(j, "on %s: %s", name, show_str(s, "error"));
+		if (is_said(vm_report_of(s).error))
+			e.doubt = TEXT(j, "on %s: %s", name, vm_report_of(s).error);
 		else if (!flag(host, "responds") && !same(show_str(host, "state"), "offline"))
 			e.doubt = TEXT(j, "%s does not respond", name);
-		else if (flag(s, "guest_starts") || v.state == SEEN_FAILED)
+		else if (vm_report_of(s).guest_starts || v.state == SEEN_FAILED)
 			e.other = s;
 		else if (survival_is_later_primary(&v, &primary))
 			e.primary = s;
-		else if (v.state == SEEN_STANDBY && !flag(e.backup, "link_up"))
+		else if (v.state == SEEN_STANDBY && !vm_report_of(e.backup).link_up)
 			e.backup = s;
 	}
 	if (e.primary != NULL)
-		e.backup = status_on(j, show_str(e.primary, "peer"), vm);
+		e.backup = status_on(j, vm_report_of(e.primary).peer, vm);
 	return e;
 }
 
 static const char *see_status(struct judge *j, const json_t *status)
 {
 	return TEXT(j, "see 'remusctl status %s' on %s, and remus-troubleshooting(7)",
-		    show_str(status, "vm"), show_str(status, "node"));
+		    vm_report_of(status).vm, vm_report_of(status).node);
 }
 
 /* The repair of the cluster, if it needs one; else NULL. */
@@ -232,7 +238,7 @@ static const char *cluster_advice(struct judge *j)
 static const char *advice_for(struct judge *j, const json_t *primary)
 {
 	const struct status_view v = status_view(primary);
-	const json_t *peer = find(j->hosts, "host", show_str(primary, "peer"));
+	const json_t *peer = find(j->hosts, "host", vm_report_of(primary).peer);
 	char own[512];
 
 	show_advice(primary, own, sizeof(own));
@@ -240,7 +246,7 @@ static const char *advice_for(struct judge *j, const json_t *primary)
 		return pool_copy(&j->pool, own);
 	if (cluster_advice(j) != NULL)
 		return cluster_advice(j);
-	if (has(primary, "disks_conflict"))
+	if (is_said(vm_report_of(primary).disks_conflict))
 		return TEXT(j, "move it to a third host, or %s", see_status(j, primary));
 	if (!v.link_up && same(show_str(peer, "state"), "standby"))
 		return TEXT(j, "end the drain of %s, unless another host becomes the backup",
@@ -256,19 +262,19 @@ static const char *why_unprotected(struct judge *j, const json_t *primary)
 		return "an administrator has switched protection off";
 	if (v.output_waits)
 		return TEXT(j, "its backup %s is not connected, and clients get no replies",
-			    show_str(primary, "peer"));
+			    vm_report_of(primary).peer);
 	if (v.unfit)
-		return show_str(primary, "unfit");
-	if (!v.link_up && has(primary, "reason"))
-		return TEXT(j, "it has no backup (%s)", show_str(primary, "reason"));
+		return vm_report_of(primary).unfit;
+	if (!v.link_up && is_said(vm_report_of(primary).reason))
+		return TEXT(j, "it has no backup (%s)", vm_report_of(primary).reason);
 	if (!v.link_up)
 		return "it has no backup";
-	if (has(primary, "waits_for"))
-		return TEXT(j, "the sync to %s waits for %s", show_str(primary, "peer"),
-			    show_str(primary, "waits_for"));
-	if (has(primary, "reason"))
-		return show_str(primary, "reason");
-	return TEXT(j, "%s has no complete replica yet", show_str(primary, "peer"));
+	if (is_said(vm_report_of(primary).waits_for))
+		return TEXT(j, "the sync to %s waits for %s", vm_report_of(primary).peer,
+			    vm_report_of(primary).waits_for);
+	if (is_said(vm_report_of(primary).reason))
+		return vm_report_of(primary).reason;
+	return TEXT(j, "%s has no complete replica yet", vm_report_of(primary).peer);
 }
 
 /* Who would start the takeover?  `status` is that of either node. */
@@ -278,7 +284,7 @@ static void judge_failover(struct judge *j, const struct evidence *e, const json
 	const json_t *pacemaker = j->f->pacemaker, *hosts = json_object_get(pacemaker, "hosts");
 	const struct failover_facts facts = {
 		.node = status_view(status),
-		.witnesses_start_it = flag(status, "ticket_leads"),
+		.witnesses_start_it = vm_report_of(status).ticket_leads,
 		.cluster_is_silent = has(pacemaker, "error"),
 		.has_resource = e->resource != NULL,
 		.is_unmanaged = flag(e->resource, "unmanaged") ||
@@ -331,12 +337,12 @@ static void judge_unknown(struct judge *j, const char *why, struct finding *f)
 static void judge_running(struct judge *j, const struct evidence *e, struct finding *f)
 {
 	const struct status_view v = status_view(e->primary), b = status_view(e->backup);
-	const char *peer = show_str(e->primary, "peer");
+	const char *peer = vm_report_of(e->primary).peer;
 
-	f->primary = show_str(e->primary, "node");
+	f->primary = vm_report_of(e->primary).node;
 	f->backup = v.link_up ? peer : "";
-	switch (survival_protection(&v,
-				    e->backup != NULL && !has(e->backup, "error") ? &b : NULL)) {
+	switch (survival_protection(
+		&v, e->backup != NULL && !is_said(vm_report_of(e->backup).error) ? &b : NULL)) {
 	case PROTECTION_HOLDS:
 		judge_failover(j, e, e->primary, f);
 		return;
@@ -364,13 +370,13 @@ static void judge_down(struct judge *j, const struct evidence *e, struct finding
 	f->next = cluster_advice(j) != NULL ?
 			  cluster_advice(j) :
 			  "see 'pcs status', 'pcs constraint' and 'pcs resource config'";
-	if (flag(e->other, "guest_starts")) {
+	if (vm_report_of(e->other).guest_starts) {
 		f->state = "starting";
-		f->why = TEXT(j, "the guest starts on %s", show_str(e->other, "node"));
+		f->why = TEXT(j, "the guest starts on %s", vm_report_of(e->other).node);
 		f->next = "wait";
 	} else if (e->other != NULL) {
-		f->why = TEXT(j, "the guest has failed on %s: %s", show_str(e->other, "node"),
-			      show_str(e->other, "reason"));
+		f->why = TEXT(j, "the guest has failed on %s: %s", vm_report_of(e->other).node,
+			      vm_report_of(e->other).reason);
 		f->next = see_status(j, e->other);
 	} else if (flag(j->f->pacemaker, "stops_all")) {
 		f->why = "the cluster has the property stop-all-resources";
@@ -383,7 +389,7 @@ static void judge_down(struct judge *j, const struct evidence *e, struct finding
 			       show_str(e->resource, "resource"));
 	} else if (e->backup != NULL) {
 		f->why = TEXT(j, "no host runs the guest; %s has a checkpoint",
-			      show_str(e->backup, "node"));
+			      vm_report_of(e->backup).node);
 	} else if (e->resource != NULL) {
 		f->why = "Pacemaker has not started it: it may wait for another resource";
 	} else {
@@ -395,13 +401,13 @@ static struct finding judge_evidence(struct judge *j, const struct evidence *e)
 {
 	struct finding f = { "stopped", "", "", "", "", "" };
 	const struct status_view b = status_view(e->backup);
-	const char *peer = show_str(e->backup, "peer");
+	const char *peer = vm_report_of(e->backup).peer;
 
 	if (e->primary != NULL) {
 		judge_running(j, e, &f);
 		return f;
 	}
-	f.backup = show_str(e->backup, "node");
+	f.backup = vm_report_of(e->backup).node;
 	if (survival_protection(NULL, &b) == PROTECTION_HOLDS &&
 	    !flag(find(j->hosts, "host", peer), "responds")) {
 		f.primary = peer; /* whose remusd is connected, while its remus-node is not */
@@ -425,8 +431,8 @@ static json_int_t since_of(const struct judge *j, const struct evidence *e, cons
 
 	if (!is_one_of(f->survives, "no unknown"))
 		return 0;
-	if (show_num(e->primary, "since") > 0)
-		return show_num(e->primary, "since");
+	if ((json_int_t)vm_report_of(e->primary).since > 0)
+		return (json_int_t)vm_report_of(e->primary).since;
 	if (before == NULL)
 		return 0;
 	return is_one_of(show_str(before, "survives"), "no unknown") ? show_num(before, "since") :
@@ -444,7 +450,7 @@ static json_t *actions_of(struct judge *j, const struct evidence *e, const struc
 	if (is_managed && !is_disabled && e->primary != NULL)
 		append(j, actions, json_string("restart"));
 	if (is_managed && !is_disabled &&
-	    (same(f->state, "protected") || has(e->primary, "disks_conflict")))
+	    (same(f->state, "protected") || is_said(vm_report_of(e->primary).disks_conflict)))
 		append(j, actions, json_string("move"));
 	if (!same(f->state, "unknown"))
 		append(j, actions, json_string("archive"));
@@ -471,14 +477,14 @@ static json_t *notes_of(struct judge *j, const struct evidence *e)
 		append(j, notes, json_string("it is being shut down"));
 	if (flag(e->resource, "unmanaged"))
 		append(j, notes, json_string("Pacemaker has it in maintenance or unmanaged"));
-	if (flag(e->primary, "guest_sleeps"))
+	if (vm_report_of(e->primary).guest_sleeps)
 		append(j, notes,
 		       json_string(TEXT(
 			       j,
 			       "the guest is suspended to RAM: 'remusctl wake %s' on %s wakes it",
-			       e->name, show_str(e->primary, "node"))));
-	if (has(e->primary, "unreachable"))
-		append(j, notes, json_string(show_str(e->primary, "unreachable")));
+			       e->name, vm_report_of(e->primary).node)));
+	if (is_said(vm_report_of(e->primary).unreachable))
+		append(j, notes, json_string(vm_report_of(e->primary).unreachable));
 	if (has(e->resource, "waits"))
 		append(j, notes, json_string(show_str(e->resource, "waits")));
 	if (has(e->resource, "forced_off"))
@@ -495,9 +501,8 @@ static json_t *judge_vm(struct judge *j, const char *name)
 		"{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:s, s:o, s:o, s:o}", "vm",
 		name, "state", f.state, "survives", f.survives, "primary", f.primary, "backup",
 		f.backup, "why", f.why, "next", f.next, "since", since_of(j, &e, &f), "percent",
-		(json_int_t)(same(f.state, "syncing") ? show_num(e.primary, "percent") : -1),
-		"pending",
-		(json_int_t)json_array_size(json_object_get(e.primary, "config_next_boot")),
+		(json_int_t)(same(f.state, "syncing") ? vm_report_of(e.primary).percent : -1),
+		"pending", (json_int_t)json_array_size(vm_report_of(e.primary).config_next_boot),
 		"resource", show_str(e.resource, "resource"), "notes", notes_of(j, &e), "actions",
 		actions_of(j, &e, &f), "targets", targets_of(j, &f));
 }

@@ -244,8 +244,9 @@ static json_t *report_of(const struct source *s)
 {
 	if (s->report != NULL && !s->is_silent)
 		return json_incref(s->report);
-	if (*show_str(s->report, "error") != '\0') /* each attempt takes longer than the patience */
-		return overview_error(show_str(s->report, "error"));
+	if (*host_report_of(s->report).error !=
+	    '\0') /* each attempt takes longer than the patience */
+		return overview_error(host_report_of(s->report).error);
 	return overview_error(*s->host != '\0' ? "it does not respond" :
 						 "Pacemaker does not respond: see 'pcs status'");
 }

@@ -21,11 +21,28 @@ typedef void reconcile_report(const void *ctx, bool is_error, const char *line);
 /* For doctor.  It leaves out the nodes that are down, and needs corosync and its secret. */
 void reconcile_survey(const char *config_dir, reconcile_report *report, const void *ctx);
 
-/* Operations of remus-node(8). */
-int node_op_address(struct node_call *c);
-int node_op_alerts(struct node_call *c);
-int node_op_witness_key(struct node_call *c);
-int node_op_reconcile(struct node_call *c);
+/* ---- operations of remus-node(8) ---- */
+
+/* Of an address with a port: whether this host `has` it; `near` is this host's own in that network, or "". */
+MESSAGE(address_request, (TEXT, address, NEEDED));
+MESSAGE(address_reply, (BOOL, has, NEEDED), (TEXT, near, NEEDED));
+NODE_DECLARE(address, address_request, address_reply);
+
+/* It installs `recipients`, and with `test`, this node's name, tries them. */
+MESSAGE(alerts_request, (TEXTS, recipients, OPTIONAL), (TEXT, test, OPTIONAL));
+MESSAGE(alerts_reply, (BOOL, is_set, OPTIONAL));
+NODE_DECLARE(alerts, alerts_request, alerts_reply);
+
+/* With `key` it replaces the witnesses' key.  With `start` the witness runs afterwards. */
+MESSAGE(witness_key_request, (BYTES, key, OPTIONAL), (BOOL, start, NEEDED));
+MESSAGE(witness_key_reply, (BYTES, key, NULLABLE));
+NODE_DECLARE(witness_key, witness_key_request, witness_key_reply);
+
+/* The reply has `differences`, unless this node has no valid configuration that lists it. */
+MESSAGE(reconcile_request, (TEXT, resource, NEEDED), (TEXT, without, OPTIONAL),
+	(BOOL, dry_run, NEEDED), (BOOL, survey, NEEDED));
+MESSAGE(reconcile_reply, (LINES, differences, OPTIONAL));
+NODE_DECLARE(reconcile, reconcile_request, reconcile_reply);
 
 /* ---- between its files; an int is 0, or -errno with a line in r->err ---- */
 
@@ -56,10 +73,9 @@ bool reconcile_includes(const struct reconcile *r, const struct corosync_node *n
 /* As node_link_connect(), over any of corosync's links, with its line in `why`. */
 int reconcile_connect(struct reconcile *r, const struct corosync_node *n, struct node_link **link,
 		      char *why, size_t why_bytes);
-/* A request to a node's remus-node, over any of corosync's links.  It takes `request`.  *reply is a new
- * reference or NULL. */
-int reconcile_call(struct reconcile *r, const struct corosync_node *n, json_t *request,
-		   int timeout_ms, json_t **reply);
+/* A request to a node's remus-node, over any of corosync's links. */
+int reconcile_call(struct reconcile *r, const struct corosync_node *n, struct node_exchange x,
+		   int timeout_ms);
 
 /* Nodes that never had recipients of alerts get this node's.  It reports its failures. */
 bool reconcile_alerts(struct reconcile *r); /* false: a failure was reported */

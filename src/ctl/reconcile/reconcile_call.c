@@ -47,47 +47,33 @@ int reconcile_connect(struct reconcile *r, const struct corosync_node *n, struct
 	return rc;
 }
 
-static int exchange(struct reconcile *r, const struct corosync_node *n, const json_t *request,
-		    int timeout_ms, json_t **reply)
+int reconcile_call(struct reconcile *r, const struct corosync_node *n, struct node_exchange x,
+		   int timeout_ms)
 {
-	struct node_link *link = NULL;
-	char why[400] = "";
-	int rc = reconcile_connect(r, n, &link, why, sizeof(why));
+	struct node_route route = { .wait_ms = r->ctl.timeout_ms, .timeout_ms = timeout_ms };
+	struct node_session own = { .owner = true };
+	enum ctl_exit outcome = CTL_DONE;
+	char why[1024] = "";
+	int rc = 0;
 
+	node_exchange_cancel(x);
+	node_files_init(&own.files, r->ctl.config_dir, r->ctl.vm);
+	if (n->is_self)
+		route.own = &own;
+	else
+		rc = reconcile_connect(r, n, &route.link, why, sizeof(why));
 	if (rc == 0)
-		rc = node_link_send(link, request, CONNECT_MS, why, sizeof(why));
-	if (rc == 0)
-		rc = node_link_receive(link, reply, timeout_ms, why, sizeof(why));
-	node_link_close(link);
+		rc = node_exchange(route, x, &outcome, why, sizeof(why));
+	node_link_close(route.link);
+	node_session_end(&own);
 	if (rc == -EACCES)
 		return R_FAIL(
 			r, "%s has another secret than this node: compare corosync's key on both",
 			n->name);
-	return rc == 0 ?
-		       0 :
-		       R_FAIL(r,
-			      "cannot reach remus-node on %s (%s): install remus-ha there, run 'systemctl start remus-node', and open TCP port %d",
-			      n->name, why, NODE_PORT);
-}
-
-int reconcile_call(struct reconcile *r, const struct corosync_node *n, json_t *request,
-		   int timeout_ms, json_t **reply)
-{
-	struct node_session own = { .owner = true };
-	int rc = 0;
-
-	*reply = NULL;
-	pool_need(&r->cluster.cib.pool, request);
-	if (n->is_self) {
-		node_files_init(&own.files, r->ctl.config_dir, r->ctl.vm);
-		*reply = node_session_do(&own, request);
-		node_session_end(&own);
-	} else {
-		rc = exchange(r, n, request, timeout_ms, reply);
-	}
-	json_decref(request);
-	json_clean(*reply);
-	if (rc == 0 && !json_is_true(json_object_get(*reply, "ok")))
-		rc = R_FAIL(r, "%s (says %s)", show_str(*reply, "error"), n->name);
-	return rc;
+	if (rc < 0)
+		return R_FAIL(
+			r,
+			"cannot reach remus-node on %s (%s): install remus-ha there, run 'systemctl start remus-node', and open TCP port %d",
+			n->name, why, NODE_PORT);
+	return outcome == CTL_DONE ? 0 : R_FAIL(r, "%s (says %s)", why, n->name);
 }

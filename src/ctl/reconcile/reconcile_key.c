@@ -19,16 +19,11 @@
 #define FETCH_MS 2000
 #define EXIT_MS 5000
 
-static int store(const json_t *packed, char *err, size_t err_bytes)
+static int store(struct bytes key, char *err, size_t err_bytes)
 {
-	size_t bytes = 0;
-	char *key = config_doc_unpack(packed, &bytes);
-	int rc = bytes >= VM_KEY_BYTES_MIN && bytes <= VM_KEY_BYTES_MAX ?
-			 private_file_write(WITNESS_KEY_FILE, key, bytes, err, err_bytes) :
-			 set_err(err, err_bytes, -EINVAL, "the witnesses' key has a wrong length");
-
-	free(key);
-	return rc;
+	if (key.bytes < VM_KEY_BYTES_MIN || key.bytes > VM_KEY_BYTES_MAX)
+		return set_err(err, err_bytes, -EINVAL, "the witnesses' key has a wrong length");
+	return private_file_write(WITNESS_KEY_FILE, key.data, key.bytes, err, err_bytes);
 }
 
 /* A node's witness has given up the right to read its key again. */
@@ -60,57 +55,49 @@ static int stop_witness(char *err, size_t err_bytes)
 			       NODE_WITNESS_PORT);
 }
 
-/* With "key" it replaces the key; the witness stops first, so that none ever runs with another key than
- * the file's.  With "start" the witness runs afterwards.  The reply has the "key", or null. */
-int node_op_witness_key(struct node_call *c)
+/* The witness stops first, so that none ever runs with another key than the file's. */
+static int serve_witness_key(struct node_call *c, const struct witness_key_request *q,
+			     struct witness_key_reply *r)
 {
-	const json_t *wanted = json_object_get(c->request, "key");
 	struct node_key key;
-	int rc;
 
-	if (wanted != NULL &&
-	    (stop_witness(c->err, sizeof(c->err)) < 0 || store(wanted, c->err, sizeof(c->err)) < 0))
+	if (q->key.data != NULL &&
+	    (stop_witness(NODE_ERR(c)) < 0 || store(q->key, NODE_ERR(c)) < 0))
 		return -EIO;
-	if (json_is_true(json_object_get(c->request, "start")) &&
-	    node_witness_start(c->err, sizeof(c->err)) < 0)
+	if (q->start && node_witness_start(NODE_ERR(c)) < 0)
 		return -EIO;
-	rc = key_file_read(WITNESS_KEY_FILE, key.data, &key.bytes, c->err, sizeof(c->err));
-	rc = node_put(c, "key", rc == 0 ? config_doc_pack(key.data, key.bytes) : json_null());
+	if (key_file_read(WITNESS_KEY_FILE, key.data, &key.bytes, NODE_ERR(c)) == 0)
+		r->key = (struct bytes){ message_copy(r, key.data, key.bytes), key.bytes };
 	explicit_bzero(&key, sizeof(key));
-	return rc;
+	return 0;
 }
+NODE_DEFINE(witness_key, "witness-key", nullptr, NODE_CLUSTER);
 
-static int ask(struct reconcile *r, const struct corosync_node *n, json_t *wanted, bool start,
-	       json_t **key)
+static int ask(struct reconcile *r, const struct corosync_node *n, struct witness_key_reply *reply)
 {
-	json_t *reply;
-	int rc = reconcile_call(r, n,
-				json_pack("{s:s, s:O*, s:b}", "op", "witness-key", "key", wanted,
-					  "start", start),
-				r->ctl.timeout_ms, &reply);
-
-	json_decref(*key);
-	*key = json_incref(json_object_get(reply, "key"));
-	json_decref(reply);
-	return rc;
+	return reconcile_call(r, n, op_witness_key(&(struct witness_key_request){}, reply),
+			      r->ctl.timeout_ms);
 }
 
 int reconcile_witness_key(struct reconcile *r, const struct corosync_node *model)
 {
 	const struct corosync_node *n = r->corosync.node, *end = n + r->corosync.n;
-	json_t *right = NULL, *its = NULL;
-	int rc = ask(r, model, NULL, false, &right);
+	MESSAGE_AUTO struct witness_key_reply right = {}, its = {};
+	int rc = ask(r, model, &right);
 
-	for (; rc == 0 && json_is_string(right) && n < end; n++) {
-		if (!reconcile_includes(r, n) || (rc = ask(r, n, NULL, false, &its)) < 0)
+	for (; rc == 0 && right.key.data != NULL && n < end; n++) {
+		struct witness_key_request q = { .start = true };
+
+		if (!reconcile_includes(r, n) || (rc = ask(r, n, &its)) < 0)
 			continue;
-		if (!json_equal(its, right))
+		if (its.key.data == NULL || its.key.bytes != right.key.bytes ||
+		    memcmp(its.key.data, right.key.data, its.key.bytes) != 0) {
 			R_DIFFERS(r, "%s lacks the witnesses' key", n->name);
+			q.key = right.key;
+		}
 		if (!r->ctl.dry_run)
-			rc = ask(r, n, json_equal(its, right) ? NULL : right, true, &its);
+			rc = reconcile_call(r, n, op_witness_key(&q, NULL), r->ctl.timeout_ms);
 	}
-	json_decref(right);
-	json_decref(its);
 	return rc;
 }
 
@@ -118,17 +105,14 @@ int reconcile_fetch_witness_key(struct reconcile *r)
 {
 	const struct corosync_node *n = r->corosync.node, *end = n + r->corosync.n;
 	uint64_t end_ms = now_boot_ms() + FETCH_MS; /* a probe of the agent waits for this */
-	json_t *key = NULL;
-	int rc = 0;
+	MESSAGE_AUTO struct witness_key_reply got = {};
 
 	r->ctl.timeout_ms = FETCH_MS;
-	for (; n < end && !json_is_string(key) && now_boot_ms() < end_ms; n++)
+	for (; n < end && got.key.data == NULL && now_boot_ms() < end_ms; n++)
 		if (n->is_member && !n->is_self)
-			(void)ask(r, n, NULL, false, &key); /* the next one may answer */
-	if (access(WITNESS_KEY_FILE, F_OK) < 0)
-		rc = json_is_string(key) ?
-			     store(key, R_ERR(r)) :
-			     R_FAIL(r, "no other node has sent a key of the witnesses");
-	json_decref(key);
-	return rc;
+			(void)ask(r, n, &got); /* the next one may answer */
+	if (access(WITNESS_KEY_FILE, F_OK) == 0)
+		return 0;
+	return got.key.data != NULL ? store(got.key, R_ERR(r)) :
+				      R_FAIL(r, "no other node has sent a key of the witnesses");
 }

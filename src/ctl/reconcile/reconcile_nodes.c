@@ -31,17 +31,15 @@ static bool is_in_network(const struct ifaddrs *own, const struct sockaddr *othe
 	return true;
 }
 
-/* Of "address", with a port.  The reply says whether this host "has" it; "near" is this host's own in
- * that network, or "". */
-int node_op_address(struct node_call *c)
+static int serve_address(struct node_call *c, const struct address_request *q,
+			 struct address_reply *r)
 {
 	char host[NI_MAXHOST] = "";
 	struct ifaddrs *all, *own;
 	struct vm_node n;
 
-	if (parse_address(show_str(c->request, "address"), &n) < 0)
-		return NODE_FAIL(c, -EINVAL, "'%.80s' is no address",
-				 show_str(c->request, "address"));
+	if (parse_address(q->address, &n) < 0)
+		return NODE_FAIL(c, -EINVAL, "'%.80s' is no address", q->address);
 	if (getifaddrs(&all) < 0)
 		return NODE_FAIL(c, -errno, "cannot list the host's addresses: %s",
 				 strerror(errno));
@@ -51,10 +49,11 @@ int node_op_address(struct node_call *c)
 				       NI_NUMERICHOST) != 0)
 		host[0] = '\0';
 	freeifaddrs(all);
-	return node_put(c, "has", json_boolean(host_has_address(&n.addr))) < 0 ?
-		       -ENOMEM :
-		       node_put(c, "near", json_string(host));
+	r->has = host_has_address(&n.addr);
+	r->near = message_copy_text(r, host);
+	return 0;
 }
+NODE_DEFINE(address, "address", nullptr, NODE_CLUSTER);
 
 static int port_of(const struct vm_node *n)
 {
@@ -65,13 +64,13 @@ static int port_of(const struct vm_node *n)
 static int find_near(struct reconcile *r, const struct corosync_node *n,
 		     const struct vm_node *model, int port, struct vm_node *out)
 {
-	json_t *reply;
-	int rc = reconcile_call(r, n,
-				json_pack("{s:s, s:s}", "op", "address", "address", model->address),
-				r->ctl.timeout_ms, &reply);
-	const char *host = show_str(reply, "near");
+	MESSAGE_AUTO struct address_reply reply = {};
+	int rc = reconcile_call(
+		r, n, op_address(&(struct address_request){ .address = model->address }, &reply),
+		r->ctl.timeout_ms);
+	const char *host = reply.near;
 
-	if (rc == 0 && json_is_true(json_object_get(reply, "has")) && same(model->name, n->name)) {
+	if (rc == 0 && reply.has && same(model->name, n->name)) {
 		*out = *model;
 		rc = 1;
 	} else if (rc == 0 && host[0] != '\0') {
@@ -80,7 +79,6 @@ static int find_near(struct reconcile *r, const struct corosync_node *n,
 				   out) == 0;
 	}
 	memcpy(out->name, n->name, sizeof(out->name));
-	json_decref(reply);
 	return rc;
 }
 

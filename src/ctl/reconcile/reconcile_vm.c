@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* reconcile_vm.c - one VM, on a node whose files count. */
 #include "key_file.h"
+#include "node_key.h"
 #include "reconcile.h"
 #include "remote.h"
 #include "util.h"
@@ -20,11 +21,6 @@ struct job {
 #define EACH_MEMBER(m, g) \
 	for (struct node_member *m = (g)->member; m < (g)->member + (g)->members; m++)
 /* NOLINTEND(bugprone-macro-parentheses) */
-
-static bool flag(const json_t *j, const char *key)
-{
-	return json_is_true(json_object_get(j, key));
-}
 
 /* ---- files ---- */
 
@@ -88,20 +84,16 @@ static int install(struct job *j)
 /* 1: the node had this node's key before. */
 static int key_step(struct job *j, struct node_member *m, const char *step)
 {
-	json_t *reply = NULL;
+	MESSAGE_AUTO struct key_reply reply = {};
+	struct key_request q = { .step = step };
 	struct node_key key;
 	int rc = key_file_read(j->conf.cfg->key_file, key.data, &key.bytes, R_ERR(j->r));
 
-	if (rc == 0)
-		rc = node_group_call(j->group, m,
-				     json_pack("{s:s, s:s, s:o}", "op", "key", "step", step, "key",
-					       config_doc_pack(key.data, key.bytes)),
-				     &reply, R_ERR(j->r)) == CTL_DONE ?
-			     flag(reply, "has_it") :
-			     -EIO;
+	q.key = (struct bytes){ key.data, key.bytes };
+	if (rc == 0 && node_group_call(j->group, m, op_key(&q, &reply), R_ERR(j->r)) != CTL_DONE)
+		rc = -EIO;
 	explicit_bzero(&key, sizeof(key));
-	json_decref(reply);
-	return rc;
+	return rc < 0 ? rc : reply.has_it;
 }
 
 /* As on a node that was down during `remusctl rekey`, or was restored from a backup. */
@@ -157,39 +149,45 @@ static int tell_pacemaker(struct job *j)
 
 /* ---- remusd; each of these gives NULL, or what is not yet so ---- */
 
+static bool is_address(const json_t *text, const struct vm_node *of)
+{
+	return text != NULL && same(json_string_value(text), of->address);
+}
+
 static const char *check_nodes(struct job *j, const char *node, const json_t *census)
 {
-	const json_t *nodes = json_object_get(census, "nodes");
+	const json_t *nodes = remusd_census_of(census).nodes;
 	bool fits = json_object_size(nodes) == j->plan.n;
 
 	for (unsigned int i = 0; i < j->plan.n; i++)
-		fits &= same(show_str(nodes, j->plan.node[i].name), j->plan.node[i].address);
-	return fits || nodes == NULL ?
-		       NULL :
-		       R_TEXT(j->r, "remusd on %s runs with the former nodes", node);
+		fits &= is_address(json_object_get(nodes, j->plan.node[i].name), &j->plan.node[i]);
+	return fits ? NULL : R_TEXT(j->r, "remusd on %s runs with the former nodes", node);
 }
 
 /* A backup knows only whether a witness responds. */
 static const char *check_witnesses(struct job *j, const char *node, const json_t *census,
 				   bool votes)
 {
-	const json_t *all = json_object_get(census, "witnesses");
+	const json_t *all = remusd_census_of(census).witnesses;
 	const char *former = R_TEXT(j->r, "remusd on %s runs with the former witnesses", node);
 	json_t *w;
 	size_t i;
 
 	json_array_foreach(all, i, w) {
-		const char *name = show_str(w, "name");
+		const char *name = census_witness_of(w).name;
 		int at = witness_list_find(&j->witnesses, name);
 
-		if (at < 0 ||
-		    (!same(name, node) && !same(show_str(w, "url"), j->witnesses.witness[at].url)))
+		if (at < 0 || (!same(name, node) &&
+			       !same(census_witness_of(w).url, j->witnesses.witness[at].url)))
 			return former;
-		if (votes && !flag(w, flag(census, "primary") ? "votes" : "responds") &&
+		if (votes &&
+		    !(remusd_census_of(census).primary ? census_witness_of(w).votes :
+							 census_witness_of(w).responds) &&
 		    !node_is_left_out(&j->r->ctl, name))
 			return R_TEXT(j->r, "for %s, the witness %s %s%s", node, name,
-				      flag(w, "responds") ? "has no vote" : "does not respond: ",
-				      show_str(w, "why"));
+				      census_witness_of(w).responds ? "has no vote" :
+								      "does not respond: ",
+				      census_witness_of(w).why);
 	}
 	return json_array_size(all) == j->witnesses.n ? NULL : former;
 }
@@ -204,7 +202,7 @@ static const char *check_remusd(struct job *j, struct node_member *m, bool take,
 			   &census, R_ERR(j->r)) != CTL_DONE)
 		why = R_TEXT(j->r, "%s", j->r->err);
 	else if ((why = check_nodes(j, m->node.name, census)) == NULL &&
-		 !flag(census, "overridden"))
+		 !remusd_census_of(census).overridden)
 		why = check_witnesses(j, m->node.name, census, votes);
 	json_decref(census);
 	return why;
@@ -232,9 +230,9 @@ static const char *check_backup(struct job *j)
 
 	if (primary == NULL)
 		return "no node reports the guest";
-	return v.link_up || v.protection_off ?
-		       NULL :
-		       R_TEXT(j->r, "it has no backup: %s", show_str(primary->status, "reason"));
+	return v.link_up || v.protection_off ? NULL :
+					       R_TEXT(j->r, "it has no backup: %s",
+						      remusd_status_of(primary->status).reason);
 }
 
 /* Only an administrator ends that. */
@@ -242,7 +240,7 @@ static bool disks_conflict(struct job *j)
 {
 	const struct node_member *primary = node_group_primary(j->group);
 
-	return primary != NULL && *show_str(primary->status, "disks_conflict") != '\0';
+	return primary != NULL && *remusd_status_of(primary->status).disks_conflict != '\0';
 }
 
 static int await_remusd(struct job *j, bool runs, bool votes)
@@ -336,13 +334,11 @@ static int reconcile_vm(struct job *j, const struct config_doc *conf)
 	return tell_pacemaker(j);
 }
 
-static void add_difference(const void *call, bool is_error, const char *line)
+static void add_difference(const void *reply, bool, const char *line)
 {
 	char clean[1024];
 
-	(void)is_error;
-	json_array_append_new(json_object_get(((const struct node_call *)call)->reply,
-					      "differences"),
+	json_array_append_new(((const struct reconcile_reply *)reply)->differences,
 			      json_string(text_clean(line, clean, sizeof(clean))));
 }
 
@@ -359,30 +355,31 @@ static const char *own_name(const struct reconcile *r, const struct vm_config *c
 	return NULL;
 }
 
-/* The request has "resource", "without", "dry_run" and "survey".  The reply has "differences", unless
- * this node has no valid configuration that lists it. */
-int node_op_reconcile(struct node_call *c)
+static int serve_reconcile(struct node_call *c, const struct reconcile_request *q,
+			   struct reconcile_reply *reply)
 {
-	struct reconcile r = { .ctl = c->ctl,
-			       .surveys = flag(c->request, "survey"),
-			       .report = add_difference,
-			       .ctx = c };
+	struct reconcile r = {
+		.ctl = c->ctl, .surveys = q->survey, .report = add_difference, .ctx = reply
+	};
 	struct job j = { .r = &r };
 	int rc = reconcile_open(&r);
 
-	r.ctl.dry_run = flag(c->request, "dry_run");
-	r.ctl.without = show_str(c->request, "without");
+	r.ctl.dry_run = q->dry_run;
+	r.ctl.without = q->without;
 	r.ctl.only_wanted_nodes = r.ctl.quiet = true;
 	r.cluster.vm = r.ctl.vm;
-	r.cluster.resource = show_str(c->request, "resource");
+	r.cluster.resource = q->resource;
 	if (rc == 0 && (!cluster_is(&r.cluster, CLUSTER_CIB_READ) ||
 			!cluster_is(&r.cluster, CLUSTER_STATUS_READ)))
 		rc = R_FAIL(&r, "Pacemaker does not answer: see 'pcs status'");
 	j.plan.self = own_name(&r, c->conf.cfg);
-	if (rc == 0 && j.plan.self != NULL && node_put(c, "differences", json_array()) == 0)
+	if (rc == 0 && j.plan.self != NULL)
+		reply->differences = message_own(reply, json_array());
+	if (reply->differences != NULL)
 		rc = reconcile_vm(&j, &c->conf);
 	node_group_close(j.group);
 	config_doc_free(&j.conf);
 	reconcile_close(&r);
 	return rc < 0 ? NODE_FAIL(c, rc, "%s", r.err) : 0;
 }
+NODE_DEFINE(reconcile, "reconcile", nullptr, NODE_CLUSTER);

@@ -88,25 +88,25 @@ static int try_all(struct node_call *c, const struct recipients *r, const char *
 	return rc;
 }
 
-/* It installs "recipients", and with "test", this node's name, tries them.  The reply has "is_set". */
-int node_op_alerts(struct node_call *c)
+static int serve_alerts(struct node_call *c, const struct alerts_request *q,
+			struct alerts_reply *reply)
 {
-	const json_t *wanted = json_object_get(c->request, "recipients");
-	const char *node = show_str(c->request, "test");
 	struct recipients r;
-	int rc = wanted != NULL ? install(c, wanted) : 0;
+	int rc = q->recipients != NULL ? install(c, q->recipients) : 0;
 
 	if (rc < 0)
 		return rc;
 	rc = recipients_read(&r, c->files->dir, c->err, sizeof(c->err));
 	if (rc < 0 && rc != -ENOENT)
 		return rc;
-	if (*node == '\0')
-		return node_put(c, "is_set", json_boolean(rc == 0));
+	reply->is_set = rc == 0;
+	if (q->test[0] == '\0')
+		return 0;
 	return r.n > 0 ?
-		       try_all(c, &r, node) :
+		       try_all(c, &r, q->test) :
 		       NODE_FAIL(c, -ENOENT, "there is no recipient: run 'remusctl alert ADDRESS'");
 }
+NODE_DEFINE(alerts, "alerts", nullptr, NODE_CLUSTER);
 
 /* ---- from one node ---- */
 
@@ -114,18 +114,14 @@ int node_op_alerts(struct node_call *c)
 static int ask(struct reconcile *r, const struct corosync_node *n, const struct recipients *to,
 	       bool test)
 {
-	json_t *all = to != NULL ? to_json(to) : NULL, *reply = NULL;
-	int rc = to != NULL && all == NULL ?
-			 R_FAIL(r, "out of memory") :
-			 reconcile_call(r, n,
-					json_pack("{s:s, s:o*, s:s}", "op", "alerts", "recipients",
-						  all, "test", test ? n->name : ""),
-					test ? CALL_MS : r->ctl.timeout_ms, &reply);
+	MESSAGE_AUTO struct alerts_request q = { .test = test ? n->name : NULL };
+	MESSAGE_AUTO struct alerts_reply reply = {};
+	int rc;
 
-	if (rc == 0)
-		rc = json_is_true(json_object_get(reply, "is_set"));
-	json_decref(reply);
-	return rc;
+	if (to != NULL && (q.recipients = message_own(&q, to_json(to))) == NULL)
+		return R_FAIL(r, "out of memory");
+	rc = reconcile_call(r, n, op_alerts(&q, &reply), test ? CALL_MS : r->ctl.timeout_ms);
+	return rc < 0 ? rc : reply.is_set;
 }
 
 bool reconcile_alerts(struct reconcile *r)

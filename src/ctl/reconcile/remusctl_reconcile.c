@@ -30,22 +30,18 @@ static struct vm vm_of(struct reconcile *r, const char *resource)
 /* 1: that node has seen to the VM; 0: it cannot. */
 static int delegate(struct reconcile *r, const struct vm *vm, const struct corosync_node *n)
 {
-	json_t *reply, *line;
+	const struct reconcile_request q = { .resource = vm->resource,
+					     .without = r->ctl.without,
+					     .dry_run = r->ctl.dry_run,
+					     .survey = r->surveys };
+	MESSAGE_AUTO struct reconcile_reply reply = {};
+	const int rc = reconcile_call(r, n, op_reconcile(&q, &reply), -1);
+	json_t *line;
 	size_t i;
-	int rc = reconcile_call(r, n,
-				json_pack("{s:s, s:s, s:s*, s:b, s:b, s:i}", "op", "reconcile",
-					  "resource", vm->resource, "without", r->ctl.without,
-					  "dry_run", r->ctl.dry_run, "survey", r->surveys,
-					  "wait_ms", r->ctl.timeout_ms),
-				-1, &reply);
 
-	json_array_foreach(json_object_get(reply, "differences"), i, line)
-		if (json_is_string(line))
-			R_DIFFERS(r, "%s: %s", vm->name, json_string_value(line));
-	if (rc == 0)
-		rc = json_object_get(reply, "differences") != NULL;
-	json_decref(reply);
-	return rc;
+	json_array_foreach(reply.differences, i, line)
+		R_DIFFERS(r, "%s: %s", vm->name, json_string_value(line));
+	return rc < 0 ? rc : reply.differences != NULL;
 }
 
 static int reconcile_resource(struct reconcile *r, const struct vm *vm)
@@ -84,19 +80,15 @@ static bool has_node_witnesses(struct reconcile *r, const struct vm *vm,
 			       const struct corosync_node *n)
 {
 	struct config_doc d = { 0 };
-	json_t *reply = NULL;
+	MESSAGE_AUTO struct read_reply reply = {};
 	bool has;
 
 	r->ctl.vm = vm->name;
 	has = vm_name_ok(vm->name) && reconcile_includes(r, n) &&
-	      reconcile_call(r, n, json_pack("{s:s}", "op", "read"), r->ctl.timeout_ms, &reply) ==
-		      0 &&
-	      config_doc_set(&d, vm->name, "",
-			     config_doc_unpack(json_object_get(reply, "conf"), NULL),
-			     R_ERR(r)) == 0 &&
-	      d.cfg != NULL && d.cfg->node_witnesses;
+	      reconcile_call(r, n, op_read(NULL, &reply), r->ctl.timeout_ms) == 0 &&
+	      config_doc_copy(&d, vm->name, "", reply.conf, R_ERR(r)) == 0 && d.cfg != NULL &&
+	      d.cfg->node_witnesses;
 	config_doc_free(&d);
-	json_decref(reply);
 	r->ctl.vm = RECONCILE_ANY_VM;
 	return has;
 }

@@ -24,12 +24,14 @@ static void take_primary(json_t *vm, const json_t *status)
 	struct status_view v = status_view(status);
 	const char *copy = v.state == SEEN_SYNCING ? "syncing" : "standby";
 
-	json_object_set_new(vm, "primary", json_string(show_str(status, "node")));
-	json_object_set_new(vm, "state", json_string(show_str(status, "state")));
-	json_object_set_new(vm, "backup", json_string(v.link_up ? show_str(status, "peer") : ""));
+	json_object_set_new(vm, "primary", json_string(remusd_status_of(status).node));
+	json_object_set_new(vm, "state", json_string(remusd_status_of(status).state));
+	json_object_set_new(vm, "backup",
+			    json_string(v.link_up ? remusd_status_of(status).peer : ""));
 	json_object_set_new(vm, "copy", json_string(v.link_up ? copy : ""));
-	json_object_set_new(vm, "unprotected_s",
-			    json_integer(show_num(status, "unprotected_ms") / 1000));
+	json_object_set_new(
+		vm, "unprotected_s",
+		json_integer((long long)remusd_status_of(status).unprotected_ms / 1000));
 	if (v.output_waits) /* as the agent calls it */
 		json_object_set_new(vm, "state", json_string("waiting"));
 }
@@ -48,7 +50,7 @@ static bool take_status(json_t *vm, const json_t *status)
 
 static bool is_doubted_by_backup(struct node_group *g, const json_t *primary)
 {
-	const struct node_member *peer = node_group_member(g, show_str(primary, "peer"));
+	const struct node_member *peer = node_group_member(g, remusd_status_of(primary).peer);
 	const json_t *backup = peer != nullptr ? peer->status : nullptr;
 	const struct status_view p = status_view(primary), b = status_view(backup);
 

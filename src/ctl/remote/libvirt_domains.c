@@ -110,13 +110,12 @@ int libvirt_domains_read(json_t *all, char *err, size_t err_bytes)
 	return rc;
 }
 
-int node_op_libvirt(struct node_call *c)
+static int serve_libvirt(struct node_call *c, const struct nothing *, struct domains_reply *r)
 {
-	json_t *all = json_array();
-	int rc = node_put(c, "domains", all);
-
-	return rc < 0 ? rc : libvirt_domains_read(all, c->err, sizeof(c->err));
+	r->domains = message_own(r, json_array());
+	return libvirt_domains_read(r->domains, NODE_ERR(c));
 }
+NODE_DEFINE(libvirt, "libvirt", nullptr, NODE_CLUSTER);
 
 /* ---- comparing ---- */
 
@@ -154,7 +153,7 @@ bool libvirt_twin(const struct vm_config *c, unsigned int node, const json_t *do
 			line, bytes,
 			"libvirt's domain %s has the same %s (%s), and would be a second copy of the "
 			"guest: virsh undefine --keep-nvram %s",
-			show_str(domain, "name"), xen_likeness_to_str(l), what,
-			show_str(domain, "uuid"));
+			host_domain_of(domain).name, xen_likeness_to_str(l), what,
+			host_domain_of(domain).uuid);
 	return l != XEN_UNLIKE;
 }

@@ -8,11 +8,12 @@
 #define REMUS_LIBVIRT_DOMAINS_H
 
 #include "node_session.h"
+#include "remote.h"
 
 /* Appends the defined and the running ones, as xen_twin.h describes a domain, but not those of
  * remus-libvirt(7).  0, or -errno with a line. */
 int libvirt_domains_read(json_t *all, char *err, size_t err_bytes);
-int node_op_libvirt(struct node_call *c); /* "domains": that list */
+NODE_DECLARE(libvirt, nothing, domains_reply); /* that list */
 
 /* Has `domain`, of c->listed[node], the VM's UUID, a MAC address or a writable disk?  Then `line` says
  * so, with the remedy.  `is_here`: that node is this one. */

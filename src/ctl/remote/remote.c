@@ -65,18 +65,12 @@ enum ctl_exit remote_open_node(struct remote **out, const struct ctl *ctl, const
 	r->ctl.timeout_ms = FIND_MS;
 	if (node_group_open(&r->group, &r->ctl, GROUP_LOOK, NULL, err, err_bytes) == CTL_DONE)
 		r->primary = node_group_member(r->group, node);
-	if (r->primary == NULL || !remote_serves_disks(r)) {
+	if (r->primary == NULL) {
 		remote_close(r);
-		return set_err(err, err_bytes, CTL_NO_ANSWER,
-			       "its remus-node does not answer, or is older than this one");
+		return set_err(err, err_bytes, CTL_NO_ANSWER, "its remus-node does not answer");
 	}
 	*out = r;
 	return CTL_DONE;
-}
-
-bool remote_serves_disks(const struct remote *r)
-{
-	return r->primary != NULL && r->primary->serves_disks;
 }
 
 void remote_close(struct remote *r)
@@ -86,29 +80,34 @@ void remote_close(struct remote *r)
 	free(r);
 }
 
-enum ctl_exit remote_call(struct remote *r, json_t *request, int timeout_ms, json_t **reply,
-			  char *err, size_t err_bytes)
+static enum ctl_exit reach(struct remote *r, int timeout_ms, char *err, size_t err_bytes)
 {
 	enum ctl_exit x = r->primary != NULL ? CTL_DONE : find_primary(r, err, err_bytes);
 
-	*reply = NULL;
 	r->ctl.timeout_ms = timeout_ms;
+	return x;
+}
+
+enum ctl_exit remote_call(struct remote *r, struct node_exchange exchange, int timeout_ms,
+			  char *err, size_t err_bytes)
+{
+	enum ctl_exit x = reach(r, timeout_ms, err, err_bytes);
+
 	if (x == CTL_DONE)
-		return node_group_call(r->group, r->primary, request, reply, err, err_bytes);
-	json_decref(request);
+		return node_group_call(r->group, r->primary, exchange, err, err_bytes);
+	node_exchange_cancel(exchange);
 	return x;
 }
 
 static enum ctl_exit ask_once(struct remote *r, const json_t *request, int timeout_ms,
 			      json_t **reply, char *err, size_t err_bytes)
 {
-	json_t *outer;
-	enum ctl_exit x = remote_call(
-		r, json_pack("{s:s, s:o}", "op", "remusd", "request", json_deep_copy(request)),
-		timeout_ms, &outer, err, err_bytes);
+	enum ctl_exit x = reach(r, timeout_ms, err, err_bytes);
 
-	*reply = json_incref(json_object_get(outer, "reply"));
-	json_decref(outer);
+	*reply = NULL;
+	if (x == CTL_DONE)
+		x = node_group_ask(r->group, r->primary, json_deep_copy(request), reply, err,
+				   err_bytes);
 	return *reply != NULL ? CTL_DONE : x;
 }
 

@@ -11,7 +11,6 @@
 #include "node_group.h"
 
 #define REMOTE_CHUNK_BYTES ((size_t)1 << 20) /* of a file in one message */
-#define REMOTE_OTHER_DISKS "the VM has other disks here: see 'remusctl check %s'"
 
 /* ---- remote.c ---- */
 
@@ -21,13 +20,12 @@ enum ctl_exit remote_run(struct ctl *ctl, const struct ctl_command *cmd, char *e
 
 /* Finds the node that runs the guest, which may be this one. */
 enum ctl_exit remote_open(struct remote **out, const struct ctl *ctl, char *err, size_t err_bytes);
-/* The same for a node by its name, if that serves disks. */
+/* The same for a node by its name. */
 enum ctl_exit remote_open_node(struct remote **out, const struct ctl *ctl, const char *node,
 			       char *err, size_t err_bytes);
-bool remote_serves_disks(const struct remote *r); /* as in struct node_member */
-void remote_close(struct remote *r);		  /* NULL is allowed */
+void remote_close(struct remote *r); /* NULL is allowed */
 /* As node_group_call(), to that node. */
-enum ctl_exit remote_call(struct remote *r, json_t *request, int timeout_ms, json_t **reply,
+enum ctl_exit remote_call(struct remote *r, struct node_exchange exchange, int timeout_ms,
 			  char *err, size_t err_bytes);
 /* As ctl_ask().  "status" follows a guest that has moved. */
 enum ctl_exit remote_ask(struct remote *r, const json_t *request, int timeout_ms, json_t **reply,
@@ -42,37 +40,11 @@ enum ctl_exit remote_console_open(struct remote_console **out, const struct ctl 
 				  char *err, size_t err_bytes);
 /* After that descriptor is closed.  NULL is allowed. */
 void remote_console_close(struct remote_console *c);
-int node_op_console(struct node_call *c);
 
-/* ---- remote_source.c: the calls of snapshot_source.h, through s->remote, for s->reading ---- */
-
-struct source;
-struct image_reader;
-
-enum ctl_exit remote_source_begin(struct source *s, char *err, size_t err_bytes);
-int remote_source_open(struct source *s, bool as_qcow2, struct image_reader *r, char *err,
-		       size_t err_bytes);
-int remote_source_done(struct source *s, char *err, size_t err_bytes);
-int remote_source_end(struct source *s, char *err, size_t err_bytes);
-int node_op_source(struct node_call *c);
-
-/* ---- remote_restore.c ---- */
-
-struct restore;
-
-/* `files` has the path here for each name, as config_doc_pack_text() makes it.  r->remote gets them, and
- * restores the one named `input`, or with "" their directory. */
-enum ctl_exit remote_restore(struct restore *r, json_t *files, const char *input);
-int node_op_restore(struct node_call *c);
-
-/* ---- remote_snapshot.c: with a node or a store of version 0.4.0 ---- */
-
-/* As ctl_snapshot_into(). */
-enum ctl_exit remote_snapshot(struct remote *from, const struct ctl *ctl, struct images *v,
-			      char *err, size_t err_bytes);
-void remote_read_snapshot_options(const struct node_call *c, struct ctl *ctl); /* of the request */
-int node_op_snapshot(struct node_call *c);
-int node_op_snapshot_read(struct node_call *c);
+/* The guest has `taken` so many of the bytes that were typed. */
+MESSAGE(console_request, (BYTES, typed, NEEDED));
+MESSAGE(console_reply, (COUNT, taken, NEEDED, INT_MAX), (BYTES, output, NEEDED));
+NODE_DECLARE(console, console_request, console_reply);
 
 /* ---- remote_files.c: what a new VM needs on a node ---- */
 
@@ -81,37 +53,54 @@ int remote_free_port(struct node_group *g, char *err, size_t err_bytes);
 /* Gives the member this node's file, unless it has the same already.  Another one there is an error. */
 enum ctl_exit remote_copy(struct node_group *g, struct node_member *m, const char *path, char *err,
 			  size_t err_bytes);
-int node_op_port(struct node_call *c);
-/* "bytes" and "blank" of "path", if it exists; since 0.5.0 also its "sum", on request.  "directory":
- * creates those above it. */
-int node_op_file(struct node_call *c);
-int node_op_file_write(struct node_call *c);
-/* For the request's "conf": "cpu", "has_memory", in "room" the bytes for each disk, and in "filters" a
- * checksum of each NIC's filter. */
-int node_op_host(struct node_call *c);
-/* Since 0.5.0.  The host's "bytes", and in "vms" each of the request's "vms" that lists this node: the
- * "bytes" of an instance (0 under Xen), and whether they are "allocated" now in its "ram_dir"; the
- * "device", "size" (0: no limit) and "free" bytes of that. */
-int node_op_memory(struct node_call *c);
 
-/* ---- overview_host.c ---- */
+/* The first free one at this address, from `first` on. */
+MESSAGE(port_request, (TEXT, address, NEEDED), (INT, first, NEEDED, 1, UINT16_MAX));
+MESSAGE(port_reply, (INT, port, NEEDED, 1, UINT16_MAX));
+NODE_DECLARE(port, port_request, port_reply);
 
-/* Since 0.5.0.  A host's report as in overview.h; "witnesses" only on request. */
-int node_op_overview(struct node_call *c);
+/* `bytes` is -1 if the file does not exist; with `directory`, those above it are created then. */
+MESSAGE(file_request, (TEXT, path, NEEDED), (BOOL, directory, NEEDED), (BOOL, sum, NEEDED));
+MESSAGE(file_reply, (INT, bytes, OPTIONAL, -1, INT64_MAX), (MAYBE, blank, OPTIONAL),
+	(TEXT, sum, OPTIONAL));
+NODE_DECLARE(file, file_request, file_reply);
 
-/* ---- remote_domains.c ---- */
+/* Appends `data`.  The file gets its name with the empty chunk at the end, and replaces nothing. */
+MESSAGE(file_write_request, (TEXT, path, NEEDED), (BOOL, public, OPTIONAL), (BYTES, data, NEEDED));
+NODE_DECLARE(file_write, file_write_request, nothing);
 
-/* *domains: a new list as in xen_twin.h, which is empty without Xen.  -ENOSYS: that node is of 0.3.0. */
-int remote_domains(struct node_group *g, struct node_member *m, json_t **domains, char *err,
-		   size_t err_bytes);
-int node_op_domains(struct node_call *c);
+/* ---- remote_host.c: what a node has, and can offer to a VM ---- */
 
-/* ---- remote_history.c, remusctl_verify.c ---- */
+/* `cpu` is missing under Xen.  `room` has an element for each disk, and `filters` a checksum for each NIC. */
+MESSAGE(host_cpu, (BOOL, kvm, NEEDED), (LINE, model, NEEDED), (ARRAY, features, NULLABLE),
+	(LINE, why, NEEDED));
+MESSAGE(host_room, (BOOL, device, NEEDED), (INT, bytes, NEEDED, -1, INT64_MAX));
+MESSAGE(host_request, (PACKED, conf, NEEDED), (BOOL, nests, NEEDED));
+MESSAGE(host_reply, (RECORD, cpu, OPTIONAL, host_cpu), (BOOL, has_memory, NEEDED),
+	(LIST, room, NEEDED, host_room), (TEXTS, filters, NEEDED));
+NODE_DECLARE(host, host_request, host_reply);
 
-/* "replies": all of history_json(), from remusd or else from its file. */
-int node_op_history(struct node_call *c);
-/* "answer": the store's status; with "begin", its answer to that. */
-int node_op_verify(struct node_call *c);
+/* The `bytes` of an instance (0 under Xen, without the rest), and whether they are `allocated` now in its
+ * `ram_dir`; the `device`, `size` (0: no limit) and `free` bytes of that. */
+MESSAGE(instance_memory, (COUNT, bytes, NEEDED, INT64_MAX), (BOOL, allocated, OPTIONAL),
+	(LINE, ram_dir, OPTIONAL), (LINE, device, OPTIONAL), (COUNT, size, OPTIONAL, INT64_MAX),
+	(COUNT, free, OPTIONAL, INT64_MAX));
+/* The host's `bytes`, and each of the request's `vms` that lists this node. */
+MESSAGE(memory_request, (LINES, vms, NEEDED));
+MESSAGE(memory_reply, (COUNT, bytes, NEEDED, INT64_MAX), (MAP, vms, NEEDED, instance_memory));
+NODE_DECLARE(memory, memory_request, memory_reply);
+
+/* As in xen_twin.h.  Those of Xen, if the host has that. */
+MESSAGE(host_domain, (TEXT, name, OPTIONAL), (TEXT, uuid, NEEDED), (TEXTS, macs, OPTIONAL),
+	(TEXTS, disks, OPTIONAL), (BOOL, marked, OPTIONAL));
+MESSAGE(domains_reply, (LIST, domains, NEEDED, host_domain));
+NODE_DECLARE(domains, nothing, domains_reply);
+
+/* ---- remote_history.c ---- */
+
+/* All of history_json(), from remusd or else from its file. */
+MESSAGE(history_reply, (ARRAY, replies, NEEDED));
+NODE_DECLARE(history, nothing, history_reply);
 
 /* ---- remote_provide.c; each returns 0, or -errno with a line ---- */
 

@@ -25,20 +25,15 @@ struct remote_console {
 
 static enum ctl_exit exchange(struct remote_console *c, char *err, size_t err_bytes)
 {
-	json_t *reply;
-	enum ctl_exit x = remote_call(c->remote,
-				      json_pack("{s:s, s:o}", "op", "console", "typed",
-						config_doc_pack(c->typed, c->typed_bytes)),
-				      CALL_MS, &reply, err, err_bytes);
-	size_t bytes = 0, taken = min_u64((uint64_t)show_num(reply, "taken"), c->typed_bytes);
-	char *output = config_doc_unpack(json_object_get(reply, "output"), &bytes);
+	const struct console_request q = { .typed = { c->typed, c->typed_bytes } };
+	MESSAGE_AUTO struct console_reply r = {};
+	enum ctl_exit x = remote_call(c->remote, op_console(&q, &r), CALL_MS, err, err_bytes);
+	const size_t taken = min_u64(r.taken, c->typed_bytes);
 
 	c->typed_bytes -= taken;
 	memmove(c->typed, c->typed + taken, c->typed_bytes);
-	if (bytes > 0 && (output == NULL || send(c->fd, output, bytes, MSG_NOSIGNAL) < 0))
+	if (r.output.bytes > 0 && send(c->fd, r.output.data, r.output.bytes, MSG_NOSIGNAL) < 0)
 		x = set_err(err, err_bytes, CTL_REFUSED, "cannot pass on the guest's output");
-	free(output);
-	json_decref(reply);
 	return x;
 }
 
@@ -117,21 +112,21 @@ static int connect_console(struct node_call *c)
 	return node_result(c, x);
 }
 
-int node_op_console(struct node_call *c)
+static int serve_console(struct node_call *c, const struct console_request *q,
+			 struct console_reply *r)
 {
 	int rc = c->session->held[CONSOLE] > 0 ? 0 : connect_console(c);
 	struct pollfd guest = { .fd = c->session->held[CONSOLE], .events = POLLIN };
-	char output[OUTPUT_BYTES], *typed;
+	char output[OUTPUT_BYTES];
 	ssize_t taken, n = 0;
-	size_t bytes = 0;
 
 	if (rc < 0)
 		return rc;
-	typed = config_doc_unpack(json_object_get(c->request, "typed"), &bytes);
-	taken = typed == NULL ? 0 : send(guest.fd, typed, bytes, MSG_NOSIGNAL | MSG_DONTWAIT);
-	free(typed);
+	taken = send(guest.fd, q->typed.data, q->typed.bytes, MSG_NOSIGNAL | MSG_DONTWAIT);
 	if (poll(&guest, 1, ROUND_MS) > 0 && (n = recv(guest.fd, output, sizeof(output), 0)) <= 0)
 		return NODE_FAIL(c, -EPIPE, "the guest has left this node");
-	rc = node_put(c, "taken", json_integer(taken > 0 ? taken : 0));
-	return rc < 0 ? rc : node_put(c, "output", config_doc_pack(output, (size_t)n));
+	r->taken = taken > 0 ? (uint64_t)taken : 0;
+	r->output = (struct bytes){ message_copy(r, output, (size_t)n), (size_t)n };
+	return 0;
 }
+NODE_DEFINE(console, "console", nullptr, 0);

@@ -21,29 +21,24 @@ int remote_free_port(struct node_group *g, char *err, size_t err_bytes)
 	long long port = VM_PORT_DEFAULT;
 
 	for (unsigned int i = 0, agree = 0; agree < g->members; i = (i + 1) % g->members) {
-		json_t *r = NULL;
-		enum ctl_exit x =
-			node_group_call(g, &g->member[i],
-					json_pack("{s:s, s:s, s:I}", "op", "port", "address",
-						  g->member[i].node.address, "first", port),
-					&r, err, err_bytes);
-		long long found = show_num(r, "port");
+		const struct port_request q = { .address = g->member[i].node.address,
+						.first = port };
+		MESSAGE_AUTO struct port_reply r = {};
 
-		json_decref(r);
-		if (x != CTL_DONE)
+		if (node_group_call(g, &g->member[i], op_port(&q, &r), err, err_bytes) != CTL_DONE)
 			return -EIO;
-		if (found < port || found > UINT16_MAX)
+		if (r.port < port)
 			return set_err(err, err_bytes, -EADDRINUSE, "no port is free on all nodes");
-		agree = found == port ? agree + 1 : 1;
-		port = found;
+		agree = r.port == port ? agree + 1 : 1;
+		port = r.port;
 	}
 	return (int)port;
 }
 
-int node_op_port(struct node_call *c)
+static int serve_port(struct node_call *c, const struct port_request *q, struct port_reply *r)
 {
-	const char *address = show_str(c->request, "address"), *colon = strrchr(address, ':');
-	unsigned int port = (uint16_t)show_num(c->request, "first");
+	const char *address = q->address, *colon = strrchr(address, ':');
+	unsigned int port = (unsigned int)q->first;
 	char text[160], name[32];
 	struct vm_node n;
 	pid_t pid;
@@ -55,9 +50,12 @@ int node_op_port(struct node_call *c)
 		if (parse_address(text, &n) < 0)
 			return NODE_FAIL(c, -EINVAL, "%s is no address with a port", text);
 		if (port_owner(&n.addr, &pid, name, sizeof(name)) == 0)
-			return node_put(c, "port", json_integer(port));
+			break;
 	}
+	r->port = port;
+	return 0;
 }
+NODE_DEFINE(port, "port", nullptr, NODE_CLUSTER);
 
 /* ---- files ---- */
 
@@ -70,12 +68,13 @@ enum ctl_exit remote_copy(struct node_group *g, struct node_member *m, const cha
 	ssize_t n = fd < 0 || fstat(fd, &st) < 0 ? -errno : 1;
 	enum ctl_exit x = CTL_DONE;
 
-	while (x == CTL_DONE && n > 0 && (n = read_fully(fd, data, sizeof(data))) >= 0)
-		x = node_group_call(g, m,
-				    json_pack("{s:s, s:s, s:b, s:o}", "op", "file-write", "path",
-					      path, "public", (st.st_mode & S_IROTH) != 0, "data",
-					      config_doc_pack(data, (size_t)n)),
-				    NULL, err, err_bytes);
+	while (x == CTL_DONE && n > 0 && (n = read_fully(fd, data, sizeof(data))) >= 0) {
+		const struct file_write_request q = { .path = path,
+						      .public = (st.st_mode & S_IROTH) != 0,
+						      .data = { data, (size_t)n } };
+
+		x = node_group_call(g, m, op_file_write(&q, NULL), err, err_bytes);
+	}
 	if (fd >= 0)
 		close(fd);
 	if (n < 0)
@@ -97,46 +96,28 @@ static int make_directories(const char *path, char dir[PATH_MAX])
 	return 0;
 }
 
-static int failed(struct node_call *c, int rc)
+static int failed(struct node_call *c, const char *path, int rc)
 {
-	return NODE_FAIL(c, rc, "%s: %s: provide it there by hand", show_str(c->request, "path"),
-			 strerror(-rc));
+	return NODE_FAIL(c, rc, "%s: %s: provide it there by hand", path, strerror(-rc));
 }
 
-static int put_sum(struct node_call *c, const char *path)
+static int serve_file(struct node_call *c, const struct file_request *q, struct file_reply *r)
 {
-	char sum[FILE_SUM_BYTES];
-	int rc = file_sum(path, false, sum);
-
-	return rc < 0 ? rc : node_put(c, "sum", json_string(sum));
-}
-
-static int describe(struct node_call *c, const char *path, const struct disk_image *image)
-{
-	int rc = node_put(c, "bytes", json_integer((json_int_t)image->bytes));
-
-	if (rc == 0)
-		rc = node_put(c, "blank", json_boolean(image->blank));
-	if (rc == 0 && json_is_true(json_object_get(c->request, "sum")))
-		rc = put_sum(c, path);
-	return rc;
-}
-
-int node_op_file(struct node_call *c)
-{
-	const char *path = show_str(c->request, "path");
+	char dir[PATH_MAX], sum[FILE_SUM_BYTES] = "";
 	struct disk_image image;
-	char dir[PATH_MAX];
-	int rc = disk_image_peek(path, &image);
+	int rc = disk_image_peek(q->path, &image);
 
-	if (rc == -ENOENT)
-		rc = json_is_true(json_object_get(c->request, "directory")) ?
-			     make_directories(path, dir) :
-			     0;
-	else if (rc == 0)
-		rc = describe(c, path, &image);
-	return rc < 0 ? failed(c, rc) : 0;
+	if (rc == -ENOENT) {
+		rc = q->directory ? make_directories(q->path, dir) : 0;
+	} else if (rc == 0) {
+		rc = q->sum ? file_sum(q->path, false, sum) : 0;
+		r->bytes = (int64_t)image.bytes;
+		r->blank = image.blank ? MAYBE_YES : MAYBE_NO;
+		r->sum = message_copy_text(r, sum);
+	}
+	return rc < 0 ? failed(c, q->path, rc) : 0;
 }
+NODE_DEFINE(file, "file", nullptr, NODE_CLUSTER);
 
 /* 0, -EEXIST if they differ, or another -errno. */
 static int compare_content(int ours, int theirs)
@@ -190,27 +171,24 @@ static int name_copy(int fd, const char *path, mode_t mode)
 	return rc < 0 ? rc : durable_file_sync_dir(path);
 }
 
-/* Appends "data".  The file gets its name with the empty chunk at the end, and replaces nothing. */
-int node_op_file_write(struct node_call *c)
+static int serve_file_write(struct node_call *c, const struct file_write_request *q,
+			    struct nothing *)
 {
-	const char *path = show_str(c->request, "path");
-	size_t bytes = 0;
-	char dir[PATH_MAX], *data = config_doc_unpack(json_object_get(c->request, "data"), &bytes);
-	int *fd = &c->session->held[0], rc = data == NULL ? -EBADMSG : 0;
+	const char *path = q->path;
+	const size_t bytes = q->data.bytes;
+	int *fd = &c->session->held[0], rc = 0;
+	char dir[PATH_MAX];
 
-	if (rc == 0 && *fd <= 0 && (rc = make_directories(path, dir)) == 0 &&
+	if (*fd <= 0 && (rc = make_directories(path, dir)) == 0 &&
 	    (*fd = open(dir, O_TMPFILE | O_RDWR | O_DSYNC | O_CLOEXEC, 0600)) < 0)
 		rc = -errno;
 	if (rc == 0)
-		rc = bytes > 0 ?
-			     write_fully(*fd, data, bytes) :
-			     name_copy(*fd, path,
-				       json_is_true(json_object_get(c->request, "public")) ? 0644 :
-											     0600);
+		rc = bytes > 0 ? write_fully(*fd, q->data.data, bytes) :
+				 name_copy(*fd, path, q->public ? 0644 : 0600);
 	if (rc < 0 || bytes == 0)
 		node_session_release(c->session);
-	free(data);
 	if (rc == -EEXIST)
 		return NODE_FAIL(c, rc, "%s exists with other content: remove it there", path);
-	return rc < 0 ? failed(c, rc) : 0;
+	return rc < 0 ? failed(c, path, rc) : 0;
 }
+NODE_DEFINE(file_write, "file-write", nullptr, NODE_CLUSTER | NODE_LOCK);

@@ -49,18 +49,17 @@ static int load(struct node_call *c, struct history **h)
 		       NODE_FAIL(c, rc, "cannot read the history: %s", strerror(-rc));
 }
 
-int node_op_history(struct node_call *c)
+static int serve_history(struct node_call *c, const struct nothing *, struct history_reply *r)
 {
-	json_t *replies = json_array();
 	struct history *stored = NULL;
-	int rc = node_put(c, "replies", replies);
+	int rc = node_has_remusd(c->ctl.vm) ? 0 : load(c, &stored);
 
-	if (rc == 0 && c->conf.cfg != NULL && !node_has_remusd(c->ctl.vm))
-		rc = load(c, &stored);
+	r->replies = message_own(r, json_array());
 	if (rc == 0)
-		rc = collect(c, stored, "minutes", replies);
+		rc = collect(c, stored, "minutes", r->replies);
 	if (rc == 0)
-		rc = collect(c, stored, "events", replies);
+		rc = collect(c, stored, "events", r->replies);
 	history_free(stored);
 	return rc;
 }
+NODE_DEFINE(history, "history", nullptr, NODE_CONFIG);

@@ -16,19 +16,21 @@
 #include "remote.h"
 #include "util.h"
 #include "config_value.h"
+#include "xen_needs.h"
 
-static int put_cpu(struct node_call *c, struct vm_config *cfg, bool nests)
+static void put_cpu(struct host_reply *r, struct vm_config *cfg, bool nests)
 {
-	char model[QEMU_HOST_MODEL_BYTES], why[512] = "a file of the VM is missing", clean[512];
-	json_t *features = NULL;
+	char model[QEMU_HOST_MODEL_BYTES], why[512] = "a file of the VM is missing";
 
 	qemu_host_model(model);
 	if (host_fit_omit_missing(cfg, cfg->self))
-		features = qemu_dry_run_features(cfg, nests, why, sizeof(why));
-	return node_put(c, "cpu",
-			json_pack("{s:b, s:s, s:o?, s:s}", "kvm", qemu_uses_kvm(cfg), "model",
-				  model, "features", features, "why",
-				  features != NULL ? "" : text_clean(why, clean, sizeof(clean))));
+		r->cpu.features =
+			message_own(r, qemu_dry_run_features(cfg, nests, why, sizeof(why)));
+	r->cpu.head.is_set = true;
+	r->cpu.kvm = qemu_uses_kvm(cfg);
+	r->cpu.model = message_copy_text(r, model);
+	if (r->cpu.features == NULL)
+		r->cpu.why = message_copy_text(r, why);
 }
 
 /* Of the nearest directory that exists; -1: not known. */
@@ -51,24 +53,21 @@ static json_t *room_of(const char *path)
 	struct disk_image i;
 
 	if (disk_image_peek(path, &i) == 0 && i.device)
-		return json_pack("{s:b, s:I}", "device", true, "bytes", (json_int_t)i.bytes);
-	return json_pack("{s:b, s:I}", "device", false, "bytes", free_bytes(path));
+		return host_room_json(
+			&(struct host_room){ .device = true, .bytes = (int64_t)i.bytes });
+	return host_room_json(&(struct host_room){ .bytes = free_bytes(path) });
 }
 
-static int put_room(struct node_call *c, const struct vm_config *cfg)
+static void put_room(struct host_reply *r, const struct vm_config *cfg)
 {
-	json_t *room = json_array();
 	char ignored[8];
-	int rc = node_put(c, "room", room);
 
-	for (const struct vm_disk *d = cfg->disk; rc == 0 && d < cfg->disk + cfg->disks; d++)
-		json_array_append_new(room, d->readonly || d->shared ? json_null() :
-								       room_of(d->path[cfg->self]));
-	if (rc < 0)
-		return rc;
-	return node_put(c, "has_memory",
-			json_boolean(host_check_free_memory(cfg->memory_bytes, ignored,
-							    sizeof(ignored)) == 0));
+	r->room = message_own(r, json_array());
+	for (const struct vm_disk *d = cfg->disk; d < cfg->disk + cfg->disks; d++)
+		json_array_append_new(r->room, d->readonly || d->shared ?
+						       json_null() :
+						       room_of(d->path[cfg->self]));
+	r->has_memory = host_check_free_memory(cfg->memory_bytes, ignored, sizeof(ignored)) == 0;
 }
 
 /* null: there is none, or it cannot be read, which the check of the configuration reports. */
@@ -82,18 +81,7 @@ static json_t *checksum_of_filter(const struct vm_nic *n)
 	return json_sprintf("%016" PRIx64, needs.checksum);
 }
 
-static int put_filters(struct node_call *c, const struct vm_config *cfg)
-{
-	json_t *sums = json_array();
-	int rc = node_put(c, "filters", sums);
-
-	for (const struct vm_nic *n = cfg->nic; rc == 0 && n < cfg->nic + cfg->nics; n++)
-		if (json_array_append_new(sums, checksum_of_filter(n)) < 0)
-			rc = NODE_FAIL(c, -ENOMEM, "out of memory");
-	return rc;
-}
-
-static int describe(struct node_call *c, struct vm_config *cfg)
+static int describe(struct node_call *c, struct vm_config *cfg, bool nests, struct host_reply *r)
 {
 	struct vm_config *copy;
 	int rc = node_self(cfg);
@@ -101,34 +89,42 @@ static int describe(struct node_call *c, struct vm_config *cfg)
 	if (rc < 0)
 		return NODE_FAIL(c, -ENOENT, "this host is not one of the VM's nodes");
 	rc = vm_config_self(cfg, cfg->listed[rc].name, c->err, sizeof(c->err));
-	if (rc >= 0)
-		rc = put_room(c, cfg);
-	if (rc >= 0)
-		rc = put_filters(c, cfg);
-	if (rc < 0 || strcmp(cfg->driver, "qemu") != 0)
+	if (rc < 0)
 		return rc;
+	put_room(r, cfg);
+	r->filters = message_own(r, json_array());
+	for (const struct vm_nic *n = cfg->nic; n < cfg->nic + cfg->nics; n++)
+		if (json_array_append_new(r->filters, checksum_of_filter(n)) < 0)
+			return NODE_FAIL(c, -ENOMEM, "out of memory");
+	if (strcmp(cfg->driver, "qemu") != 0)
+		return 0;
 	copy = malloc(sizeof(*copy));
 	if (copy == NULL)
 		return NODE_FAIL(c, -ENOMEM, "out of memory");
 	*copy = *cfg;
-	rc = put_cpu(c, copy, json_is_true(json_object_get(c->request, "nests")));
+	put_cpu(r, copy, nests);
 	free(copy);
-	return rc;
+	return 0;
 }
 
-int node_op_host(struct node_call *c)
+static int serve_host(struct node_call *c, const struct host_request *q, struct host_reply *r)
 {
-	char *text = config_doc_unpack(json_object_get(c->request, "conf"), NULL);
 	struct config_doc d = { 0 };
-	int rc = config_doc_set(&d, c->files->vm, c->files->conf, text, c->err, sizeof(c->err));
+	int rc = config_doc_copy(&d, c->files->vm, c->files->conf, q->conf, NODE_ERR(c));
 
-	if (rc == 0 && d.cfg == NULL)
-		rc = NODE_FAIL(c, -EBADMSG, "the request has no configuration");
-	else if (rc == 0)
-		rc = describe(c, d.cfg);
+	if (rc == 0)
+		rc = describe(c, d.cfg, q->nests, r);
 	config_doc_free(&d);
 	return rc;
 }
+NODE_DEFINE(host, "host", nullptr, NODE_CLUSTER);
+
+static int serve_domains(struct node_call *c, const struct nothing *, struct domains_reply *r)
+{
+	r->domains = message_own(r, json_array());
+	return xen_is_here() ? xen_domains_read(r->domains, NODE_ERR(c)) : 0;
+}
+NODE_DEFINE(domains, "domains", nullptr, NODE_CLUSTER);
 
 /* remusd allocates all of the memory when it starts. */
 static bool is_allocated(const struct vm_config *cfg)
@@ -142,22 +138,22 @@ static int put_instance(struct node_call *c, json_t *vms, const char *name,
 {
 	struct statvfs fs;
 	struct stat st;
-	char dir[PATH_MAX];
+	char device[32];
 	json_t *j;
 
 	if (strcmp(cfg->driver, "xen") == 0)
-		j = json_pack("{s:i}", "bytes", 0);
-	else if (stat(cfg->ram_dir, &st) < 0 || statvfs(cfg->ram_dir, &fs) < 0)
+		return json_object_set_new(vms, name,
+					   instance_memory_json(&(struct instance_memory){}));
+	if (stat(cfg->ram_dir, &st) < 0 || statvfs(cfg->ram_dir, &fs) < 0)
 		return NODE_FAIL(c, -EIO, "cannot examine %s, the ram_dir of %s: %s", cfg->ram_dir,
 				 name, strerror(errno));
-	else
-		j = json_pack("{s:I, s:b, s:s, s:o, s:I, s:I}", "bytes",
-			      (json_int_t)vm_config_image_bytes(cfg), "allocated",
-			      is_allocated(cfg), "ram_dir",
-			      text_clean(cfg->ram_dir, dir, sizeof(dir)), "device",
-			      json_sprintf("%ju", (uintmax_t)st.st_dev), "size",
-			      (json_int_t)fs.f_blocks * (json_int_t)fs.f_frsize, "free",
-			      (json_int_t)fs.f_bavail * (json_int_t)fs.f_frsize);
+	snprintf(device, sizeof(device), "%ju", (uintmax_t)st.st_dev);
+	j = instance_memory_json(&(struct instance_memory){ .bytes = vm_config_image_bytes(cfg),
+							    .allocated = is_allocated(cfg),
+							    .ram_dir = cfg->ram_dir,
+							    .device = device,
+							    .size = fs.f_blocks * fs.f_frsize,
+							    .free = fs.f_bavail * fs.f_frsize });
 	return json_object_set_new(vms, name, j) == 0 ? 0 : NODE_FAIL(c, -ENOMEM, "out of memory");
 }
 
@@ -168,7 +164,7 @@ static int put_vm(struct node_call *c, json_t *vms, const char *name)
 	struct vm_config *cfg;
 	int rc = 0;
 
-	if (name == NULL || !vm_name_ok(name))
+	if (!vm_name_ok(name))
 		return NODE_FAIL(c, -EBADMSG, "the request has an invalid name of a VM");
 	snprintf(path, sizeof(path), "%s/%s.conf", c->files->dir, name);
 	if (vm_config_load_text(&cfg, path, ignored, sizeof(ignored)) == 0 && node_self(cfg) >= 0)
@@ -177,17 +173,16 @@ static int put_vm(struct node_call *c, json_t *vms, const char *name)
 	return rc;
 }
 
-int node_op_memory(struct node_call *c)
+static int serve_memory(struct node_call *c, const struct memory_request *q, struct memory_reply *r)
 {
-	const json_t *names = json_object_get(c->request, "vms");
-	json_t *vms = json_object();
 	struct sysinfo info = { 0 };
-	int rc = node_put(c, "vms", vms);
+	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < json_array_size(names); i++)
-		rc = put_vm(c, vms, json_string_value(json_array_get(names, i)));
-	if (rc < 0)
-		return rc;
+	r->vms = message_own(r, json_object());
+	for (size_t i = 0; rc == 0 && i < json_array_size(q->vms); i++)
+		rc = put_vm(c, r->vms, json_string_value(json_array_get(q->vms, i)));
 	sysinfo(&info); /* fails only for a bad address */
-	return node_put(c, "bytes", json_integer((json_int_t)info.totalram * info.mem_unit));
+	r->bytes = (uint64_t)info.totalram * info.mem_unit;
+	return rc;
 }
+NODE_DEFINE(memory, "memory", nullptr, NODE_CLUSTER);

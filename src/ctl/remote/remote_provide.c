@@ -5,46 +5,42 @@
 #include "remote.h"
 #include "util.h"
 
-/* NULL with a line. */
-static json_t *look(const struct provision *p, const char *path, bool sum)
+static int look(const struct provision *p, const char *path, bool sum, struct file_reply *r)
 {
-	json_t *r = NULL;
+	const struct file_request q = { .path = path,
+					.directory = !p->group->ctl->dry_run,
+					.sum = sum };
 
-	if (node_group_call(p->group, p->to,
-			    json_pack("{s:s, s:s, s:b, s:b}", "op", "file", "path", path,
-				      "directory", !p->group->ctl->dry_run, "sum", sum),
-			    &r, p->err, p->err_bytes) == CTL_DONE)
-		return r;
-	json_decref(r);
-	return NULL;
+	return node_group_call(p->group, p->to, op_file(&q, r), p->err, p->err_bytes) == CTL_DONE ?
+		       0 :
+		       -EIO;
 }
 
 /* The initial sync would overwrite it. */
 static int check_writable(const struct provision *p, const char *path)
 {
-	json_t *r = look(p, path, false);
-	int rc = r == NULL ? -EIO : 0;
+	MESSAGE_AUTO struct file_reply r = {};
+	int rc = look(p, path, false, &r);
 
-	if (json_is_false(json_object_get(r, "blank")))
+	if (r.blank == MAYBE_NO)
 		rc = set_err(
 			p->err, p->err_bytes, -EEXIST,
 			"%s has data in %s already: remove that file; if the nodes share it, adopt a configuration with the option shared, see remus-disks(7)",
 			p->to->node.name, path);
-	json_decref(r);
 	return rc;
 }
 
-/* `theirs` has no sum if none was asked for, or if that node is older than 0.5.0. */
+/* `theirs` has no sum if none was asked for. */
 static int compare(const struct provision *p, const char *path, uint64_t bytes,
-		   const json_t *theirs)
+		   const struct file_reply *theirs)
 {
-	const char *their_sum = show_str(theirs, "sum");
+	const char *their_sum = theirs->sum;
 	char sum[FILE_SUM_BYTES] = "";
 	int rc = *their_sum == '\0' ? 0 : file_sum(path, false, sum);
 
 	if (rc < 0)
 		return set_err(p->err, p->err_bytes, rc, "%s: %s", path, strerror(-rc));
-	if ((uint64_t)show_num(theirs, "bytes") == bytes && strcmp(sum, their_sum) == 0)
+	if ((uint64_t)theirs->bytes == bytes && strcmp(sum, their_sum) == 0)
 		return 0;
 	return set_err(p->err, p->err_bytes, -EEXIST, "%s has another %s: remove it there",
 		       p->to->node.name, path);
@@ -54,24 +50,22 @@ static int compare(const struct provision *p, const char *path, uint64_t bytes,
 static int provide(const struct provision *p, const char *path, bool by_content)
 {
 	struct disk_image own;
-	json_t *r;
+	MESSAGE_AUTO struct file_reply r = {};
 	int rc = 0;
 
 	if (path == NULL || path[0] != '/' || disk_image_peek(path, &own) < 0)
 		return 0;
-	r = look(p, path, by_content && !own.device);
-	if (r == NULL)
+	if (look(p, path, by_content && !own.device, &r) < 0)
 		return -EIO;
-	if (json_object_get(r, "bytes") == NULL) {
+	if (r.bytes < 0) {
 		p->to->lacks_files = p->group->ctl->dry_run;
 		p->announce(p, path);
 		if (!p->to->lacks_files &&
 		    remote_copy(p->group, p->to, path, p->err, p->err_bytes) != CTL_DONE)
 			rc = -EIO;
 	} else {
-		rc = compare(p, path, own.bytes, r);
+		rc = compare(p, path, own.bytes, &r);
 	}
-	json_decref(r);
 	return rc;
 }
 

@@ -12,43 +12,23 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "remote.h"
+#include "remote_disks.h"
 #include "restore.h"
 #include "util.h"
 
 #define STEP_MS 600000 /* a step may end with a sync */
 
-/* Takes `request`.  `reply` may be NULL. */
-static enum ctl_exit call(struct restore *r, const char *step, json_t *request, json_t **reply)
+static int call(struct restore *r, struct node_exchange x)
 {
-	json_t *unused = NULL;
-	enum ctl_exit x;
-
-	if (json_object_set_new(request, "op", json_string("restore")) < 0 ||
-	    json_object_set_new(request, "step", json_string(step)) < 0) {
-		json_decref(request);
-		return set_err(ERR(r), CTL_REFUSED, "out of memory");
-	}
-	x = remote_call(r->remote, request, reply != NULL ? INT_MAX : STEP_MS,
-			reply != NULL ? reply : &unused, ERR(r));
-	json_decref(unused);
-	return x;
+	return remote_call(r->remote, x, STEP_MS, ERR(r)) == CTL_DONE ? 0 : -EIO;
 }
 
 /* The context's own line is written. */
-static int send_chunk(
-	void *ctx, uint64_t at, const uint8_t *data, size_t bytes,
-	__attribute__((unused)) char *err, /* NOLINT(readability-non-const-parameter) */
-	__attribute__((unused)) size_t err_bytes)
+static int send_chunk(void *ctx, uint64_t at, const uint8_t *data, size_t bytes, char *, size_t)
 {
-	if (is_all_zero(data, bytes))
-		return 0;
-	return call(ctx, "put",
-		    json_pack("{s:I, s:o}", "at", (json_int_t)at, "data",
-			      config_doc_pack(data, bytes)),
-		    NULL) == CTL_DONE ?
-		       0 :
-		       -EIO;
+	const struct restore_put_request q = { .at = at, .data = { data, bytes } };
+
+	return is_all_zero(data, bytes) ? 0 : call(ctx, op_restore_put(&q, NULL));
 }
 
 /* The age of a file helps to tell its disk. */
@@ -63,42 +43,50 @@ static int send_file(struct restore *r, const char *name, const char *path)
 		rc = set_err(ERR(r), -errno, "%s: %s", path, strerror(errno));
 	else
 		rc = image_open_file(&from, fd, ERR(r));
-	if (rc == 0 && call(r, "file", json_pack("{s:s}", "name", name), NULL) != CTL_DONE)
-		rc = -EIO;
+	if (rc == 0)
+		rc = call(r, op_restore_file(&(struct restore_file_request){ .name = name }, NULL));
 	if (rc == 0)
 		rc = image_walk(&from, "sending", send_chunk, r, ERR(r));
-	if (rc == 0 && call(r, "close",
-			    json_pack("{s:I, s:I, s:I}", "bytes", (json_int_t)from.bytes, "mtime_s",
-				      (json_int_t)st.st_mtim.tv_sec, "mtime_ns",
-				      (json_int_t)st.st_mtim.tv_nsec),
-			    NULL) != CTL_DONE)
-		rc = -EIO;
+	if (rc == 0) {
+		const struct restore_close_request q = { .bytes = from.bytes,
+							 .mtime_s = st.st_mtim.tv_sec,
+							 .mtime_ns = (uint64_t)st.st_mtim.tv_nsec };
+
+		rc = call(r, op_restore_close(&q, NULL));
+	}
 	image_close(&from);
 	if (fd >= 0)
 		close(fd);
 	return rc;
 }
 
-static json_t *run_request(const struct ctl *ctl, const char *input)
+static enum ctl_exit run(struct restore *r, const char *input)
 {
-	json_t *maps = json_array();
+	const struct ctl *ctl = r->ctl;
+	MESSAGE_AUTO struct restore_run_request q = { .input = input,
+						      .shown = ctl->more[0],
+						      .disk = ctl->disk,
+						      .without = ctl->without,
+						      .dry_run = ctl->dry_run,
+						      .timeout_ms = (uint64_t)ctl->timeout_ms };
+	MESSAGE_AUTO struct restore_run_reply reply = {};
+	enum ctl_exit x;
 
+	q.maps = message_own(&q, json_array());
 	for (unsigned int i = 0; i < ctl->maps; i++)
-		if (json_array_append_new(maps, config_doc_pack_text(ctl->map[i])) < 0) {
-			json_decref(maps);
-			return NULL;
-		}
-	return json_pack("{s:s, s:o, s:o, s:o, s:s*, s:b, s:i}", "input", input, "shown",
-			 config_doc_pack_text(ctl->more[0]), "maps", maps, "disk",
-			 config_doc_pack_text(ctl->disk), "without", ctl->without, "dry_run",
-			 ctl->dry_run, "timeout_ms", ctl->timeout_ms);
+		if (json_array_append_new(q.maps, config_doc_pack_text(ctl->map[i])) < 0)
+			return set_err(ERR(r), CTL_REFUSED, "out of memory");
+	x = remote_call(r->remote, op_restore_run(&q, &reply), INT_MAX, ERR(r));
+	if (x == CTL_DONE && (json_array_extend(r->plan, reply.disks) < 0 ||
+			      json_array_extend(r->notes, reply.notes) < 0))
+		x = set_err(ERR(r), CTL_OUTCOME_UNKNOWN, "out of memory");
+	return x;
 }
 
 enum ctl_exit remote_restore(struct restore *r, json_t *files, const char *input)
 {
-	json_t *packed, *reply = NULL;
 	const char *name;
-	enum ctl_exit x;
+	json_t *packed;
 
 	json_object_foreach(files, name, packed) {
 		size_t bytes;
@@ -110,14 +98,7 @@ enum ctl_exit remote_restore(struct restore *r, json_t *files, const char *input
 		if (rc < 0)
 			return CTL_REFUSED;
 	}
-	x = call(r, "run", run_request(r->ctl, input), &reply);
-	json_clean(reply);
-	if (x == CTL_DONE && (json_array_extend(r->plan, json_object_get(reply, "disks")) < 0 ||
-			      json_array_extend(r->notes, json_object_get(reply, "notes")) < 0))
-		x = set_err(ERR(r), CTL_OUTCOME_UNKNOWN, "%s has not said what it did",
-			    r->elsewhere);
-	json_decref(reply);
-	return x;
+	return run(r, input);
 }
 
 /* ---- the node with the disks ---- */
@@ -137,17 +118,25 @@ static int path_of(struct node_call *c, const char *name, char path[PATH_MAX])
 	return 0;
 }
 
-static int step_file(struct node_call *c)
+static int out_of_order(struct node_call *c)
+{
+	return NODE_FAIL(c, -EINVAL, "that step of a restore is out of order");
+}
+
+static int serve_restore_file(struct node_call *c, const struct restore_file_request *q,
+			      struct nothing *)
 {
 	char path[PATH_MAX];
-	int fd, rc = receiving.state == HAS_FILES ?
-			     0 :
-			     workplace_open(&receiving.work, NULL, NODE_ERR(c));
+	int fd, rc = 0;
 
+	if (receiving.path[0] != '\0' || receiving.state == HAS_RUN)
+		return out_of_order(c);
+	if (receiving.state == EXPECTS_FILES)
+		rc = workplace_open(&receiving.work, NULL, NODE_ERR(c));
 	if (rc < 0)
 		return rc;
 	receiving.state = HAS_FILES;
-	rc = path_of(c, show_str(c->request, "name"), path);
+	rc = path_of(c, q->name, path);
 	if (rc < 0)
 		return rc;
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -157,34 +146,34 @@ static int step_file(struct node_call *c)
 	target_file_init(&receiving.to, fd, receiving.path, c->conf.cfg);
 	return 0;
 }
+NODE_DEFINE(restore_file, "restore", "file", NODE_CONFIG);
 
-static int step_put(struct node_call *c)
+static int serve_restore_put(struct node_call *c, const struct restore_put_request *q,
+			     struct nothing *)
 {
-	size_t bytes = 0;
-	char *data = config_doc_unpack(json_object_get(c->request, "data"), &bytes);
-	const int rc = data == NULL ?
-			       NODE_FAIL(c, -EBADMSG, "the request has no data") :
-			       target_file_put(&receiving.to, (uint64_t)show_num(c->request, "at"),
-					       (const uint8_t *)data, bytes, NODE_ERR(c));
-
-	free(data);
-	return rc;
+	if (receiving.path[0] == '\0')
+		return out_of_order(c);
+	return target_file_put(&receiving.to, q->at, q->data.data, q->data.bytes, NODE_ERR(c));
 }
+NODE_DEFINE(restore_put, "restore", "put", NODE_CONFIG);
 
-static int step_close(struct node_call *c)
+static int serve_restore_close(struct node_call *c, const struct restore_close_request *q,
+			       struct nothing *)
 {
 	const struct timespec times[2] = { { .tv_nsec = UTIME_OMIT },
-					   { .tv_sec = (time_t)show_num(c->request, "mtime_s"),
-					     .tv_nsec = (long)show_num(c->request, "mtime_ns") } };
-	int rc = target_file_end(&receiving.to, (uint64_t)show_num(c->request, "bytes"),
-				 NODE_ERR(c));
+					   { .tv_sec = q->mtime_s, .tv_nsec = (long)q->mtime_ns } };
+	int rc;
 
+	if (receiving.path[0] == '\0')
+		return out_of_order(c);
+	rc = target_file_end(&receiving.to, q->bytes, NODE_ERR(c));
 	if (rc == 0 && futimens(receiving.to.fd, times) < 0)
 		rc = NODE_FAIL(c, -errno, "%s: %s", receiving.path, strerror(errno));
 	close(receiving.to.fd);
 	receiving.path[0] = '\0';
 	return rc;
 }
+NODE_DEFINE(restore_close, "restore", "close", NODE_CONFIG);
 
 /* The administrator knows the input by the name that was typed. */
 static void rename_in(char *text, size_t room, const char *input, const char *shown)
@@ -197,81 +186,61 @@ static void rename_in(char *text, size_t room, const char *input, const char *sh
 	snprintf(at, room - (size_t)(at - text), "%s%s", shown, rest);
 }
 
-static int put_plan(struct node_call *c, json_t *plan, const char *input, const char *shown)
-{
-	json_t *line = json_array_get(plan, 0);
-	char clean[PATH_MAX];
-
-	if (strcmp(show_str(line, "from"), input) == 0 &&
-	    json_object_set_new(line, "from",
-				json_string(text_clean(shown, clean, sizeof(clean)))) < 0)
-		return NODE_FAIL(c, -ENOMEM, "out of memory");
-	return node_put(c, "disks", json_incref(plan));
-}
-
-static int run_with(struct node_call *c, struct ctl *ctl, const char *shown)
+static int run_with(struct node_call *c, struct ctl *ctl, const char *shown,
+		    struct restore_run_reply *reply)
 {
 	struct restore r = {
 		.ctl = ctl, .for_node = true, .err = c->err, .err_bytes = sizeof(c->err)
 	};
 	int rc = node_result(c, restore_run(&r));
+	json_t *line = json_array_get(r.plan, 0);
+	char clean[PATH_MAX];
 
 	if (rc < 0)
 		rename_in(NODE_ERR(c), ctl->more[0], shown);
-	else if ((rc = put_plan(c, r.plan, ctl->more[0], shown)) == 0)
-		rc = node_put(c, "notes", json_incref(r.notes));
+	else if (strcmp(restore_line_of(line).from, ctl->more[0]) == 0 &&
+		 json_object_set_new(line, "from",
+				     json_string(text_clean(shown, clean, sizeof(clean)))) < 0)
+		rc = NODE_FAIL(c, -ENOMEM, "out of memory");
+	reply->disks = message_own(reply, json_incref(r.plan));
+	reply->notes = message_own(reply, json_incref(r.notes));
 	restore_free(&r);
 	return rc;
 }
 
-static int step_run(struct node_call *c)
+static int serve_restore_run(struct node_call *c, const struct restore_run_request *q,
+			     struct restore_run_reply *reply)
 {
-	const json_t *maps = json_object_get(c->request, "maps");
 	char path[PATH_MAX], *input = path, *map[CTL_MAPS_MAX] = { NULL };
-	size_t ignored;
-	char *shown = config_doc_unpack(json_object_get(c->request, "shown"), &ignored);
-	char *disk = config_doc_unpack(json_object_get(c->request, "disk"), &ignored);
 	struct ctl ctl = c->ctl;
-	int rc = path_of(c, show_str(c->request, "input"), path);
+	int rc;
 
+	if (receiving.path[0] != '\0' || receiving.state != HAS_FILES)
+		return out_of_order(c);
+	rc = path_of(c, q->input, path);
 	ctl.json = true;
 	ctl.more = &input;
 	ctl.n_more = 1;
-	ctl.disk = disk;
-	ctl.without = json_string_value(json_object_get(c->request, "without"));
-	ctl.dry_run = json_is_true(json_object_get(c->request, "dry_run"));
-	ctl.timeout_ms = (int)min_u64((uint64_t)show_num(c->request, "timeout_ms"), INT_MAX);
-	for (; rc == 0 && ctl.maps < min_u64(json_array_size(maps), CTL_MAPS_MAX); ctl.maps++) {
+	ctl.disk = q->disk;
+	ctl.without = q->without[0] != '\0' ? q->without : NULL;
+	ctl.dry_run = q->dry_run;
+	ctl.timeout_ms = (int)q->timeout_ms;
+	if (json_array_size(q->maps) > CTL_MAPS_MAX)
+		rc = NODE_FAIL(c, -EBADMSG, "the member 'maps' has more than %d elements",
+			       CTL_MAPS_MAX);
+	for (; rc == 0 && ctl.maps < json_array_size(q->maps); ctl.maps++) {
 		ctl.map[ctl.maps] = map[ctl.maps] =
-			config_doc_unpack(json_array_get(maps, ctl.maps), &ignored);
-		rc = map[ctl.maps] != NULL ? 0 : NODE_FAIL(c, -EBADMSG, "a --map is unreadable");
+			config_doc_unpack(json_array_get(q->maps, ctl.maps), NULL);
+		rc = map[ctl.maps] != NULL ?
+			     0 :
+			     NODE_FAIL(c, -EBADMSG, "the member 'maps' is not base64");
 	}
-	if (rc == 0 &&
-	    (shown == NULL || (disk == NULL && !json_is_null(json_object_get(c->request, "disk")))))
-		rc = NODE_FAIL(c, -EBADMSG, "the request is incomplete");
-	else if (rc == 0)
-		rc = run_with(c, &ctl, shown);
+	if (rc == 0)
+		rc = run_with(c, &ctl, q->shown, reply);
 	for (unsigned int i = 0; i < ctl.maps; i++)
 		free(map[i]);
-	free(shown);
-	free(disk);
 	workplace_close(&receiving.work);
 	receiving.state = HAS_RUN;
 	return rc;
 }
-
-int node_op_restore(struct node_call *c)
-{
-	const char *step = show_str(c->request, "step");
-	const bool is_open = receiving.path[0] != '\0';
-
-	if (is_open && strcmp(step, "put") == 0)
-		return step_put(c);
-	if (is_open && strcmp(step, "close") == 0)
-		return step_close(c);
-	if (!is_open && receiving.state != HAS_RUN && strcmp(step, "file") == 0)
-		return step_file(c);
-	if (!is_open && receiving.state == HAS_FILES && strcmp(step, "run") == 0)
-		return step_run(c);
-	return NODE_FAIL(c, -EINVAL, "the step '%.40s' is unknown, or out of order", step);
-}
+NODE_DEFINE(restore_run, "restore", "run", NODE_CONFIG);

@@ -10,139 +10,103 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
-#include "remote.h"
+#include "remote_disks.h"
 #include "restore.h"
 #include "snapshot_source.h"
 #include "util.h"
 
-/* Takes `request`.  The job gives up on a node that hangs. */
-static enum ctl_exit call(struct source *s, const char *step, json_t *request, json_t **reply,
-			  char *err, size_t err_bytes)
+/* The job gives up on a node that hangs. */
+static int call(struct source *s, struct node_exchange x, char *err, size_t err_bytes)
 {
-	if (json_object_set_new(request, "op", json_string("source")) < 0 ||
-	    json_object_set_new(request, "step", json_string(step)) < 0) {
-		json_decref(request);
-		*reply = NULL;
-		return set_err(err, err_bytes, CTL_REFUSED, "out of memory");
-	}
-	return remote_call(s->remote, request, INT_MAX, reply, err, err_bytes);
-}
-
-static int call_plainly(struct source *s, const char *step, json_t *request, char *err,
-			size_t err_bytes)
-{
-	json_t *reply;
-	const enum ctl_exit x = call(s, step, request, &reply, err, err_bytes);
-
-	json_decref(reply);
-	return x == CTL_DONE ? 0 : -EIO;
-}
-
-static enum ctl_exit begin(struct source *s, char *err, size_t err_bytes)
-{
-	const struct ctl *ctl = s->ctl;
-	json_t *disks = json_array(), *reply;
-	enum ctl_exit x;
-
-	for (unsigned int i = 0; i < s->v->n; i++)
-		json_array_append_new(
-			disks, json_pack("{s:i, s:o}", "number", s->v->of[i].disk->number, "path",
-					 config_doc_pack_text(s->v->of[i].disk->path_on[0])));
-	x = call(s, "begin",
-		 json_pack("{s:o, s:b, s:b, s:i, s:b, s:I}", "disks", disks, "all",
-			   ctl->disk == NULL, "quiesce", ctl->quiesce, "timeout_ms",
-			   ctl->timeout_ms, "timeout_given", ctl->timeout_given, "stall_s",
-			   (json_int_t)job_stall_s(ctl)),
-		 &reply, err, err_bytes);
-	if (x == CTL_DONE && json_object_get(reply, "ids") != NULL) {
-		s->kind = SOURCE_REMOTE;
-		s->time = (time_t)show_num(reply, "time");
-		snprintf(s->node, sizeof(s->node), "%s", show_str(reply, "node"));
-		for (unsigned int i = 0; i < s->v->n; i++)
-			s->id[i] = (uint64_t)json_integer_value(
-				json_array_get(json_object_get(reply, "ids"), i));
-	}
-	json_decref(reply);
-	return x;
+	return remote_call(s->remote, x, INT_MAX, err, err_bytes) == CTL_DONE ? 0 : -EIO;
 }
 
 enum ctl_exit remote_source_begin(struct source *s, char *err, size_t err_bytes)
 {
-	enum ctl_exit x = CTL_DONE;
+	const struct ctl *ctl = s->ctl;
+	MESSAGE_AUTO struct source_begin_request q = { .all = ctl->disk == NULL,
+						       .quiesce = ctl->quiesce,
+						       .timeout_ms = (uint64_t)ctl->timeout_ms,
+						       .timeout_given = ctl->timeout_given,
+						       .stall_s = job_stall_s(ctl) };
+	MESSAGE_AUTO struct source_begin_reply r = {};
+	enum ctl_exit x;
 
-	s->kind = SOURCE_COPIED;
+	q.disks = message_own(&q, json_array());
+	for (const struct image *i = s->v->of; i < s->v->of + s->v->n; i++) {
+		const struct source_disk disk = { .number = (uint64_t)i->disk->number,
+						  .path = i->disk->path_on[0] };
+
+		if (json_array_append_new(q.disks, source_disk_json(&disk)) < 0)
+			return set_err(err, err_bytes, CTL_REFUSED, "out of memory");
+	}
+	x = remote_call(s->remote, op_source_begin(&q, &r), INT_MAX, err, err_bytes);
+	if (x == CTL_DONE && json_array_size(r.ids) != s->v->n)
+		x = set_err(err, err_bytes, CTL_REFUSED,
+			    "the other node's 'ids' do not match the disks");
+	s->kind = x == CTL_DONE ? SOURCE_REMOTE : SOURCE_NONE;
 	s->current = true;
-	s->node[0] = '\0';
-	if (remote_serves_disks(s->remote))
-		x = begin(s, err, err_bytes);
-	if (x == CTL_DONE && s->kind == SOURCE_COPIED)
-		x = remote_snapshot(s->remote, s->ctl, s->v, err, err_bytes);
+	s->time = (time_t)r.time;
+	snprintf(s->node, sizeof(s->node), "%s", r.node);
+	for (unsigned int i = 0; i < s->v->n; i++)
+		s->id[i] = (uint64_t)json_integer_value(json_array_get(r.ids, i));
 	return x;
 }
 
 static int find_data(void *ctx, uint64_t at, uint64_t *begin, uint64_t *end, char *err,
 		     size_t err_bytes)
 {
-	json_t *reply;
-	const enum ctl_exit x =
-		call(ctx, "data", json_pack("{s:I}", "at", (json_int_t)at), &reply, err, err_bytes);
+	MESSAGE_AUTO struct source_data_reply r = {};
+	const int rc = call(ctx, op_source_data(&(struct source_data_request){ .at = at }, &r), err,
+			    err_bytes);
 
-	*begin = (uint64_t)show_num(reply, "begin");
-	*end = (uint64_t)show_num(reply, "end");
-	json_decref(reply);
-	if (x == CTL_DONE && (*begin < at || *end < *begin))
+	*begin = r.begin;
+	*end = r.end;
+	if (rc == 0 && (r.begin < at || r.end < r.begin))
 		return set_err(err, err_bytes, -EBADMSG,
 			       "the other node's list of data is out of order");
-	return x == CTL_DONE ? 0 : -EIO;
+	return rc;
 }
 
 static int read_chunk(void *ctx, uint64_t at, void *buf, size_t bytes, char *err, size_t err_bytes)
 {
-	json_t *reply;
-	const enum ctl_exit x =
-		call(ctx, "read",
-		     json_pack("{s:I, s:I}", "at", (json_int_t)at, "bytes", (json_int_t)bytes),
-		     &reply, err, err_bytes);
-	size_t got = 0;
-	char *data = config_doc_unpack(json_object_get(reply, "data"), &got);
-	int rc = x == CTL_DONE ? 0 : -EIO;
+	const struct source_read_request q = { .at = at, .bytes = bytes };
+	MESSAGE_AUTO struct source_read_reply r = {};
 
-	if (rc == 0 && (data == NULL || got != bytes))
-		rc = set_err(err, err_bytes, -EBADMSG,
-			     "the other node has sent a part of another size");
-	else if (rc == 0)
-		memcpy(buf, data, bytes);
-	free(data);
-	json_decref(reply);
-	return rc;
+	if (call(ctx, op_source_read(&q, &r), err, err_bytes) < 0)
+		return -EIO;
+	if (r.data.bytes != bytes)
+		return set_err(err, err_bytes, -EBADMSG,
+			       "the other node has sent a part of another size");
+	memcpy(buf, r.data.data, bytes);
+	return 0;
 }
 
 int remote_source_open(struct source *s, bool as_qcow2, struct image_reader *r, char *err,
 		       size_t err_bytes)
 {
 	static const struct image_ops ops = { .find_data = find_data, .read = read_chunk };
-	json_t *reply;
-	const enum ctl_exit x =
-		call(s, "open",
-		     json_pack("{s:i, s:b, s:b}", "image", (int)(s->reading - s->v->of), "qcow2",
-			       as_qcow2, "last", s->in_order),
-		     &reply, err, err_bytes);
-	const uint64_t bytes = (uint64_t)show_num(reply, "bytes");
+	const struct source_open_request q = { .image = (uint64_t)(s->reading - s->v->of),
+					       .qcow2 = as_qcow2,
+					       .last = s->in_order };
+	MESSAGE_AUTO struct source_open_reply reply = {};
 
-	json_decref(reply);
-	return x == CTL_DONE ? image_open_ops(r, &ops, bytes, err, err_bytes) : -EIO;
+	if (call(s, op_source_open(&q, &reply), err, err_bytes) < 0)
+		return -EIO;
+	return image_open_ops(r, &ops, reply.bytes, err, err_bytes);
 }
 
 int remote_source_done(struct source *s, char *err, size_t err_bytes)
 {
+	const struct source_done_request q = { .image = (uint64_t)(s->reading - s->v->of) };
+
 	job_waits_for(JOB_DISKS);
-	return call_plainly(s, "done", json_pack("{s:i}", "image", (int)(s->reading - s->v->of)),
-			    err, err_bytes);
+	return call(s, op_source_done(&q, NULL), err, err_bytes);
 }
 
 int remote_source_end(struct source *s, char *err, size_t err_bytes)
 {
-	return call_plainly(s, "end", json_object(), err, err_bytes);
+	return call(s, op_source_end(NULL, NULL), err, err_bytes);
 }
 
 /* ---- the node with the disks ---- */
@@ -157,110 +121,25 @@ static struct {
 	struct image_reader reader; /* open while it has buffers */
 } serving;
 
-static int describe(struct node_call *c)
-{
-	const struct source *s = &serving.source;
-	json_t *ids = json_array();
-	int rc;
-
-	for (unsigned int i = 0; i < s->v->n; i++)
-		json_array_append_new(ids, json_integer((json_int_t)s->id[i]));
-	rc = node_put(c, "ids", ids);
-	if (rc == 0)
-		rc = node_put(c, "time", json_integer(s->time));
-	return rc < 0 ? rc : node_put(c, "node", json_string(s->node));
-}
-
 /* False: the two nodes' files differ in these disks. */
-static bool choose_disks(const json_t *request, const struct vm_config *cfg, struct images *v)
+static bool choose_disks(const struct source_begin_request *q, const struct vm_config *cfg,
+			 struct images *v)
 {
-	const json_t *disks = json_object_get(request, "disks");
-	bool fits = !json_is_true(json_object_get(request, "all")) ||
-		    json_array_size(disks) == cfg->stored;
+	const size_t n = json_array_size(q->disks);
+	bool fits = n > 0 && n <= VM_DISKS_MAX && (!q->all || n == cfg->stored);
 
-	for (; fits && v->n < min_u64(json_array_size(disks), VM_DISKS_MAX); v->n++) {
-		const json_t *wanted = json_array_get(disks, v->n);
-		size_t bytes;
-		char *path = config_doc_unpack(json_object_get(wanted, "path"), &bytes);
-		const struct vm_disk *d = path != NULL ? restore_disk_at(cfg, path) : NULL;
+	for (; fits && v->n < n; v->n++) {
+		MESSAGE_AUTO struct source_disk wanted = {};
+		const struct vm_disk *d = NULL;
+		char ignored[8]; /* only null has passed the boundary */
 
-		fits = d != NULL && d->number == show_num(wanted, "number");
+		if (message_unpack(&source_disk_type, json_array_get(q->disks, v->n), MESSAGE_WHOLE,
+				   &wanted, ignored, sizeof(ignored)) == 0)
+			d = restore_disk_at(cfg, wanted.path);
+		fits = d != NULL && (uint64_t)d->number == wanted.number;
 		v->of[v->n].disk = d;
-		free(path);
 	}
 	return fits;
-}
-
-/* Without "ids" in the reply, the store here cannot lend. */
-static int step_begin(struct node_call *c)
-{
-	struct images *v = &serving.v;
-	enum ctl_exit x;
-
-	if (serving.conf.cfg != NULL)
-		return NODE_FAIL(c, -EBUSY, "this connection has had its snapshot");
-	serving.conf = c->conf;
-	c->conf = (struct config_doc){ 0 };
-	if (!choose_disks(c->request, serving.conf.cfg, v))
-		return NODE_FAIL(c, -ENOENT, REMOTE_OTHER_DISKS, c->files->vm);
-	serving.ctl = c->ctl;
-	serving.ctl.cmd = "snapshot";
-	if (!json_is_true(json_object_get(c->request, "all")) && v->n > 0)
-		serving.ctl.disk = v->of[0].disk->path_on[0];
-	remote_read_snapshot_options(c, &serving.ctl);
-	serving.ctl.stall_s =
-		(unsigned int)min_u64((uint64_t)show_num(c->request, "stall_s"), INT_MAX);
-	serving.source = (struct source){ .ctl = &serving.ctl, .cfg = serving.conf.cfg, .v = v };
-	(void)setpriority(PRIO_PROCESS, 0, 19); /* guests go first; it works at any priority */
-	x = source_begin_here(&serving.source, NODE_ERR(c));
-	serving.has_begun = x == CTL_DONE && serving.source.kind != SOURCE_COPIED;
-	return serving.has_begun ? describe(c) :
-				   node_result(c, source_end(&serving.source, x, NODE_ERR(c)));
-}
-
-static const struct image *image_of(const struct node_call *c)
-{
-	return &serving.v.of[(uint64_t)show_num(c->request, "image") % max_u64(serving.v.n, 1)];
-}
-
-static int step_open(struct node_call *c)
-{
-	struct image_reader *r = &serving.reader;
-	int rc;
-
-	image_close(r);
-	if (json_is_true(json_object_get(c->request, "qcow2")))
-		rc = source_open_qcow2(&serving.source, image_of(c), r, NODE_ERR(c));
-	else
-		rc = source_open(&serving.source, image_of(c),
-				 json_is_true(json_object_get(c->request, "last")), r, NODE_ERR(c));
-	if (rc < 0)
-		image_close(r);
-	return rc < 0 ? rc : node_put(c, "bytes", json_integer((json_int_t)r->bytes));
-}
-
-static int step_data(struct node_call *c)
-{
-	uint64_t begin, end;
-	int rc = image_find_data(&serving.reader, (uint64_t)show_num(c->request, "at"), &begin,
-				 &end, NODE_ERR(c));
-
-	if (rc == 0)
-		rc = node_put(c, "begin", json_integer((json_int_t)begin));
-	return rc < 0 ? rc : node_put(c, "end", json_integer((json_int_t)end));
-}
-
-static int step_read(struct node_call *c)
-{
-	struct image_reader *r = &serving.reader;
-	const uint64_t at = (uint64_t)show_num(c->request, "at");
-	const size_t bytes =
-		(size_t)min_u64((uint64_t)show_num(c->request, "bytes"), IMAGE_CHUNK_BYTES);
-	int rc = image_read(r, at, r->buffers, bytes, NODE_ERR(c));
-
-	if (rc == 0 && r->passed != NULL)
-		rc = r->passed(r->ctx, at + bytes, NODE_ERR(c));
-	return rc < 0 ? rc : node_put(c, "data", config_doc_pack(r->buffers, bytes));
 }
 
 static int finish(struct node_call *c, enum ctl_exit x)
@@ -270,27 +149,124 @@ static int finish(struct node_call *c, enum ctl_exit x)
 	return node_result(c, source_end(&serving.source, x, NODE_ERR(c)));
 }
 
-int node_op_source(struct node_call *c)
+static int serve_source_begin(struct node_call *c, const struct source_begin_request *q,
+			      struct source_begin_reply *r)
 {
-	const char *step = show_str(c->request, "step");
-	const bool is_open = serving.reader.buffers != NULL;
-	int rc;
+	struct source *s = &serving.source;
+	struct images *v = &serving.v;
+	enum ctl_exit x;
 
-	if (strcmp(step, "begin") == 0)
-		return step_begin(c);
-	if (!serving.has_begun || serving.v.n == 0)
-		return NODE_FAIL(c, -EINVAL, "no snapshot has begun");
-	if (strcmp(step, "end") == 0)
-		return finish(c, CTL_DONE);
-	if (strcmp(step, "open") == 0)
-		return step_open(c);
-	if (strcmp(step, "done") == 0)
-		rc = source_done_with(&serving.source, image_of(c), NODE_ERR(c));
-	else if (is_open && strcmp(step, "data") == 0)
-		rc = step_data(c);
-	else if (is_open && strcmp(step, "read") == 0)
-		rc = step_read(c);
-	else
-		rc = NODE_FAIL(c, -EINVAL, "the step '%.40s' is unknown, or out of order", step);
-	return rc < 0 ? finish(c, CTL_REFUSED) : 0;
+	if (serving.conf.cfg != NULL)
+		return NODE_FAIL(c, -EBUSY, "this connection has had its snapshot");
+	serving.conf = c->conf;
+	c->conf = (struct config_doc){ 0 };
+	if (!choose_disks(q, serving.conf.cfg, v))
+		return NODE_FAIL(c, -ENOENT, "the VM has other disks here: see 'remusctl check %s'",
+				 c->files->vm);
+	serving.ctl = c->ctl;
+	serving.ctl.cmd = "snapshot";
+	serving.ctl.timeout_given = q->timeout_given;
+	serving.ctl.timeout_ms = (int)min_u64(q->timeout_ms, (uint64_t)c->ctl.timeout_ms);
+	serving.ctl.disk = q->all ? NULL : v->of[0].disk->path_on[0];
+	serving.ctl.quiesce = q->quiesce;
+	serving.ctl.stall_s = (unsigned int)q->stall_s;
+	*s = (struct source){ .ctl = &serving.ctl, .cfg = serving.conf.cfg, .v = v };
+	(void)setpriority(PRIO_PROCESS, 0, 19); /* guests go first; it works at any priority */
+	x = source_begin_here(s, NODE_ERR(c));
+	if (x != CTL_DONE)
+		return finish(c, x);
+	serving.has_begun = true;
+	r->time = (uint64_t)s->time;
+	r->node = s->node;
+	r->ids = message_own(r, json_array());
+	for (unsigned int i = 0; i < v->n; i++)
+		json_array_append_new(r->ids, json_integer((json_int_t)s->id[i]));
+	return 0;
 }
+NODE_DEFINE(source_begin, "source", "begin", NODE_CONFIG);
+
+static int check_begun(struct node_call *c)
+{
+	return serving.has_begun ? 0 : NODE_FAIL(c, -EINVAL, "no snapshot has begun");
+}
+
+static int check_image(struct node_call *c, uint64_t image)
+{
+	if (check_begun(c) < 0)
+		return -EINVAL;
+	if (image >= serving.v.n)
+		return NODE_FAIL(c, -EINVAL, "the member 'image' must be below %u", serving.v.n);
+	return 0;
+}
+
+static int check_open(struct node_call *c)
+{
+	return serving.reader.buffers != NULL ? 0 : NODE_FAIL(c, -EINVAL, "no image is open");
+}
+
+static int serve_source_open(struct node_call *c, const struct source_open_request *q,
+			     struct source_open_reply *reply)
+{
+	const struct image *i = &serving.v.of[q->image];
+	struct image_reader *r = &serving.reader;
+	int rc = check_image(c, q->image);
+
+	if (rc < 0)
+		return rc;
+	image_close(r);
+	if (q->qcow2)
+		rc = source_open_qcow2(&serving.source, i, r, NODE_ERR(c));
+	else
+		rc = source_open(&serving.source, i, q->last, r, NODE_ERR(c));
+	reply->bytes = r->bytes;
+	if (rc < 0)
+		image_close(r);
+	return rc;
+}
+NODE_DEFINE(source_open, "source", "open", 0);
+
+static int serve_source_data(struct node_call *c, const struct source_data_request *q,
+			     struct source_data_reply *r)
+{
+	if (check_open(c) < 0)
+		return -EINVAL;
+	if (image_find_data(&serving.reader, q->at, &r->begin, &r->end, NODE_ERR(c)) < 0)
+		return finish(c, CTL_REFUSED);
+	return 0;
+}
+NODE_DEFINE(source_data, "source", "data", 0);
+
+static int serve_source_read(struct node_call *c, const struct source_read_request *q,
+			     struct source_read_reply *reply)
+{
+	struct image_reader *r = &serving.reader;
+	int rc = check_open(c);
+
+	if (rc < 0)
+		return rc;
+	rc = image_read(r, q->at, r->buffers, q->bytes, NODE_ERR(c));
+	if (rc == 0 && r->passed != NULL)
+		rc = r->passed(r->ctx, q->at + q->bytes, NODE_ERR(c));
+	if (rc < 0)
+		return finish(c, CTL_REFUSED);
+	reply->data = (struct bytes){ r->buffers, q->bytes };
+	return 0;
+}
+NODE_DEFINE(source_read, "source", "read", 0);
+
+static int serve_source_done(struct node_call *c, const struct source_done_request *q,
+			     struct nothing *)
+{
+	if (check_image(c, q->image) < 0)
+		return -EINVAL;
+	if (source_done_with(&serving.source, &serving.v.of[q->image], NODE_ERR(c)) < 0)
+		return finish(c, CTL_REFUSED);
+	return 0;
+}
+NODE_DEFINE(source_done, "source", "done", 0);
+
+static int serve_source_end(struct node_call *c, const struct nothing *, struct nothing *)
+{
+	return check_begun(c) < 0 ? -EINVAL : finish(c, CTL_DONE);
+}
+NODE_DEFINE(source_end, "source", "end", 0);

@@ -40,10 +40,10 @@ static enum ctl_exit find_marker(__attribute__((unused)) const struct ctl *ctl, 
 	return rc < 0 ? CTL_REFUSED : CTL_DONE;
 }
 
-/* "dir" must have the marker "id".  The reply has "has_timer". */
-int node_op_schedule(struct node_call *c)
+static int serve_schedule(struct node_call *c, const struct schedule_request *q,
+			  struct schedule_reply *r)
 {
-	struct visit v = { c->conf.cfg, show_str(c->request, "dir"), show_str(c->request, "id") };
+	struct visit v = { c->conf.cfg, q->dir, q->id };
 	const bool has_timer = strcmp(c->files->dir, REMUS_CONFDIR) == 0 &&
 			       access("/run/systemd/system", F_OK) == 0;
 	int rc;
@@ -55,8 +55,10 @@ int node_op_schedule(struct node_call *c)
 						     .in = CHILD_NULL,
 						     .out = CHILD_NULL },
 				 "systemctl start " TIMER, c->err, sizeof(c->err));
-	return rc < 0 ? rc : node_put(c, "has_timer", json_boolean(has_timer));
+	r->has_timer = has_timer;
+	return rc;
 }
+NODE_DEFINE(schedule, "schedule", nullptr, NODE_CONFIG | NODE_LOCK);
 
 /* ---- setting it ---- */
 
@@ -75,17 +77,16 @@ static enum ctl_exit check_nodes(struct setting *s, const char *dir, const char 
 
 	for (unsigned int i = 0; x == CTL_DONE && i < config_change_nodes(s->change); i++) {
 		const char *node = config_change_node(s->change, i);
-		json_t *reply = NULL;
+		MESSAGE_AUTO struct schedule_reply reply = {};
 
-		x = config_change_call(s->change, node,
-				       json_pack("{s:s, s:s, s:s}", "op", "schedule", "dir", dir,
-						 "id", id),
-				       &reply, ERR(s));
-		if (x == CTL_DONE && !json_is_true(json_object_get(reply, "has_timer")))
+		x = config_change_call(
+			s->change, i,
+			op_schedule(&(struct schedule_request){ .dir = dir, .id = id }, &reply),
+			ERR(s));
+		if (x == CTL_DONE && !reply.has_timer)
 			ctl_warn("%s has no timer for it: have cron run 'remusctl schedule --due' "
 				 "there every ten minutes",
 				 node);
-		json_decref(reply);
 	}
 	return x;
 }

@@ -17,6 +17,7 @@
 #include <limits.h>
 #include <time.h>
 
+#include "node_session.h"
 #include "remusctl.h"
 #include "vm_config.h"
 
@@ -125,8 +126,9 @@ enum ctl_exit schedule_run(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* ---- remusctl_schedule.c ---- */
 
-struct node_call;
-
-int node_op_schedule(struct node_call *c);
+/* `dir` must have the marker `id`. */
+MESSAGE(schedule_request, (TEXT, dir, NEEDED), (TEXT, id, NEEDED));
+MESSAGE(schedule_reply, (BOOL, has_timer, NEEDED));
+NODE_DECLARE(schedule, schedule_request, schedule_reply);
 
 #endif

@@ -177,7 +177,7 @@ static void check_twins_on(struct adopt *a, struct node_group *g, struct node_me
 	for (size_t i = 0; i < json_array_size(domains); i++) {
 		const json_t *d = json_array_get(domains, i);
 
-		if ((m != g->self || strcmp(show_str(d, "uuid"), a->domain.uuid) != 0) &&
+		if ((m != g->self || strcmp(host_domain_of(d).uuid, a->domain.uuid) != 0) &&
 		    libvirt_twin(c, node, d, m == g->self, line, sizeof(line)))
 			(void)adopt_note_obstacle(a, ADOPT_FAIL(a, -EEXIST, "on %s, %s",
 								m->node.name, line));
@@ -190,17 +190,15 @@ static bool has_twins(struct adopt *a, struct node_group *g)
 	const unsigned int before = a->obstacles;
 
 	for (struct node_member *m = g->member; m < g->member + g->members; m++) {
-		json_t *r = NULL;
+		MESSAGE_AUTO struct domains_reply r = {};
 
 		if (!m->lists_libvirt)
 			ctl_warn(
 				"warning: %s does not list its domains: see 'virsh list --all' there",
 				m->node.name);
-		else if (node_group_call(g, m, json_pack("{s:s}", "op", "libvirt"), &r, ERR(a)) !=
-			 CTL_DONE)
+		else if (node_group_call(g, m, op_libvirt(NULL, &r), ERR(a)) != CTL_DONE)
 			(void)adopt_note_obstacle(a, -EIO);
-		check_twins_on(a, g, m, json_object_get(r, "domains"));
-		json_decref(r);
+		check_twins_on(a, g, m, r.domains);
 	}
 	return a->obstacles > before;
 }
@@ -258,8 +256,9 @@ static int install(struct adopt *a, struct node_group *g)
 static int start_witnesses(struct adopt *a, struct node_group *g)
 {
 	for (struct node_member *m = g->member; m < g->member + g->members; m++)
-		if (node_group_call(g, m, json_pack("{s:s, s:b}", "op", "witness", "start", true),
-				    NULL, ERR(a)) != CTL_DONE)
+		if (node_group_call(g, m,
+				    op_witness(&(struct witness_request){ .start = true }, NULL),
+				    ERR(a)) != CTL_DONE)
 			return -EIO;
 	return 0;
 }

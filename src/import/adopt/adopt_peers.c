@@ -7,34 +7,22 @@
 #include "qemu_cpu.h"
 #include "remote.h"
 
-/* NULL: it has not told, and that is reported. */
-static json_t *ask(struct adopt *a, struct node_group *g, struct node_member *m)
+/* False: it has not told, and that is reported. */
+static bool ask(struct adopt *a, struct node_group *g, struct node_member *m, struct host_reply *r)
 {
-	json_t *r = NULL;
+	const struct host_request q = { .conf = a->conf.text, .nests = a->way == ADOPT_LIVE };
 
-	if (!m->describes_host) {
-		ctl_warn(
-			"warning: %s is older than version 0.5.0: its CPU and space are not checked",
-			m->node.name);
-		return NULL;
-	}
-	if (node_group_call(g, m,
-			    json_pack("{s:s, s:o, s:b}", "op", "host", "conf",
-				      config_doc_pack_text(a->conf.text), "nests",
-				      a->way == ADOPT_LIVE),
-			    &r, ERR(a)) == CTL_DONE)
-		return r;
-	json_decref(r);
+	if (node_group_call(g, m, op_host(&q, r), ERR(a)) == CTL_DONE)
+		return true;
 	(void)adopt_note_obstacle(a, -EIO);
-	return NULL;
+	return false;
 }
 
-static bool read_features(const char *node, const json_t *cpu, struct qemu_cpu *out)
+static bool read_features(const char *node, const struct host_cpu *cpu, struct qemu_cpu *out)
 {
-	if (qemu_cpu_parse(json_object_get(cpu, "features"), out) == 0)
+	if (qemu_cpu_parse(cpu->features, out) == 0)
 		return true;
-	ctl_warn("warning: the CPU features on %s are not compared: %s", node,
-		 show_str(cpu, "why"));
+	ctl_warn("warning: the CPU features on %s are not compared: %s", node, cpu->why);
 	return false;
 }
 
@@ -45,20 +33,21 @@ static bool models_differ(const struct vm_config *c, const char *here, const cha
 		       qemu_cpu_follows_host(c->cpu) ? SIZE_MAX : QEMU_CPU_VENDOR_BYTES) != 0;
 }
 
-static int compare_cpus(struct adopt *a, const char *node, const json_t *here, const json_t *there)
+static int compare_cpus(struct adopt *a, const char *node, const struct host_cpu *here,
+			const struct host_cpu *there)
 {
-	const bool kvm = json_is_true(json_object_get(here, "kvm"));
+	const bool kvm = here->kvm;
 	struct qemu_cpu guest, offered;
 	char names[400] = "", model[200] = "";
 
-	if (kvm != json_is_true(json_object_get(there, "kvm")))
+	if (kvm != there->kvm)
 		return ADOPT_FAIL(
 			a, -EXDEV,
 			"%s has KVM, and %s does not: see 'remusctl doctor' there, or add --without %s",
 			kvm ? a->self : node, kvm ? node : a->self, node);
-	if (kvm && models_differ(a->conf.cfg, show_str(here, "model"), show_str(there, "model")))
-		snprintf(model, sizeof(model), " is another model (%s; here %s)",
-			 show_str(there, "model"), show_str(here, "model"));
+	if (kvm && models_differ(a->conf.cfg, here->model, there->model))
+		snprintf(model, sizeof(model), " is another model (%s; here %s)", there->model,
+			 here->model);
 	if (read_features(a->self, here, &guest) && read_features(node, there, &offered))
 		(void)qemu_cpu_lacks(&guest, &offered, names, sizeof(names));
 	if (model[0] == '\0' && names[0] == '\0')
@@ -72,19 +61,18 @@ static int compare_cpus(struct adopt *a, const char *node, const json_t *here, c
 
 /* A file system may compress, and the sync leaves out zeroes: a lack of space there is not certain. */
 static int compare_room(struct adopt *a, const char *node, const struct vm_disk *d,
-			const json_t *room)
+			struct host_room room)
 {
 	const char *path = vm_disk_path(d, (unsigned int)node_self(a->conf.cfg));
-	const long long has = show_num(room, "bytes");
+	const long long has = room.bytes;
 	struct disk_image i;
 	struct stat st;
 	uint64_t needs;
 
-	if (!json_is_object(room) || has < 0 || disk_image_look(path, &i) < 0 ||
-	    stat(path, &st) < 0)
+	if (!room.head.is_set || has < 0 || disk_image_look(path, &i) < 0 || stat(path, &st) < 0)
 		return 0;
 	needs = d->format == VM_DISK_QCOW2 && !i.device && i.room > i.bytes ? i.room : i.bytes;
-	if (!json_is_true(json_object_get(room, "device"))) {
+	if (!room.device) {
 		if (has / 512 < st.st_blocks)
 			ctl_warn(
 				"warning: %s has %lld MiB free for its copy of %s, which takes %lld here",
@@ -110,37 +98,33 @@ static int compare_filter(struct adopt *a, const char *node, const char *filter,
 	return guard_kinds_check(a->machine.lost_guards | GUARD_FILTER, a->lose, ERR(a));
 }
 
-static void compare(struct adopt *a, const char *node, const json_t *here, const json_t *there)
+static void compare(struct adopt *a, const char *node, const struct host_reply *here,
+		    const struct host_reply *there)
 {
 	const struct vm_config *c = a->conf.cfg;
-	const json_t *room = json_object_get(there, "room");
 
-	if (json_object_get(here, "cpu") != NULL)
-		(void)adopt_note_obstacle(a, compare_cpus(a, node, json_object_get(here, "cpu"),
-							  json_object_get(there, "cpu")));
+	if (here->cpu.head.is_set)
+		(void)adopt_note_obstacle(a, compare_cpus(a, node, &here->cpu, &there->cpu));
 	for (unsigned int i = 0; i < c->nics; i++)
-		(void)adopt_note_obstacle(
-			a, compare_filter(a, node, c->nic[i].filter,
-					  json_array_get(json_object_get(here, "filters"), i),
-					  json_array_get(json_object_get(there, "filters"), i)));
+		(void)adopt_note_obstacle(a, compare_filter(a, node, c->nic[i].filter,
+							    json_array_get(here->filters, i),
+							    json_array_get(there->filters, i)));
 	/* Under Xen, that is the memory of dom0. */
-	if (c->xl == NULL && !json_is_true(json_object_get(there, "has_memory")))
+	if (c->xl == NULL && !there->has_memory)
 		ctl_warn("warning: %s has too little free memory for a replica now", node);
 	for (unsigned int i = 0; i < c->disks; i++)
-		(void)adopt_note_obstacle(a, compare_room(a, node, &c->disk[i],
-							  json_array_get(room, i)));
+		(void)adopt_note_obstacle(
+			a, compare_room(a, node, &c->disk[i],
+					host_room_of(json_array_get(there->room, i))));
 }
 
 void adopt_check_peers(struct adopt *a, struct node_group *g)
 {
-	json_t *here = ask(a, g, g->self);
+	MESSAGE_AUTO struct host_reply here = {}, there = {};
 
-	for (struct node_member *m = g->member; here != NULL && m < g->member + g->members; m++) {
-		json_t *there = m == g->self ? NULL : ask(a, g, m);
-
-		if (there != NULL)
-			compare(a, m->node.name, here, there);
-		json_decref(there);
-	}
-	json_decref(here);
+	if (!ask(a, g, g->self, &here))
+		return;
+	for (struct node_member *m = g->member; m < g->member + g->members; m++)
+		if (m != g->self && ask(a, g, m, &there))
+			compare(a, m->node.name, &here, &there);
 }

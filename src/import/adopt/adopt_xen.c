@@ -189,7 +189,7 @@ static json_t *describe_guest(const struct adopt *a)
 
 static bool is_called(const json_t *domain, const char *name, const char *suffix)
 {
-	const char *is = show_str(domain, "name");
+	const char *is = host_domain_of(domain).name;
 
 	return strncmp(is, name, strlen(name)) == 0 && strcmp(is + strlen(name), suffix) == 0;
 }
@@ -198,23 +198,18 @@ static bool is_called(const json_t *domain, const char *name, const char *suffix
 static bool is_of_remusd(const struct adopt *a, const json_t *domain)
 {
 	return is_called(domain, a->ctl.vm, XEN_STANDBY_SUFFIX) ||
-	       (is_called(domain, a->ctl.vm, "") &&
-		json_is_true(json_object_get(domain, "marked")));
+	       (is_called(domain, a->ctl.vm, "") && host_domain_of(domain).marked);
 }
 
 static int check_member(struct adopt *a, struct node_group *g, struct node_member *m,
 			const json_t *guest)
 {
 	const bool here = m == g->self;
-	json_t *all;
-	int rc = remote_domains(g, m, &all, ERR(a));
+	MESSAGE_AUTO struct domains_reply r = {};
+	int rc = node_group_call(g, m, op_domains(NULL, &r), ERR(a)) == CTL_DONE ? 0 : -EIO;
 
-	if (rc == -ENOSYS) {
-		ctl_warn("warning: %s", a->err);
-		return 0;
-	}
-	for (size_t i = 0; rc == 0 && i < json_array_size(all); i++) {
-		const json_t *d = json_array_get(all, i);
+	for (size_t i = 0; rc == 0 && i < json_array_size(r.domains); i++) {
+		const json_t *d = json_array_get(r.domains, i);
 		const char *what;
 		enum xen_likeness l = xen_likeness(guest, d, here ? node_same_file : NULL, &what);
 
@@ -224,10 +219,9 @@ static int check_member(struct adopt *a, struct node_group *g, struct node_membe
 		rc = ADOPT_FAIL(
 			a, -EEXIST,
 			"%s has the domain %s with the same %s (%s), and the guest would run twice: adopt that domain there, by its name, or shut it down",
-			m->node.name, show_str(d, "name"), xen_likeness_to_str(l), what);
+			m->node.name, host_domain_of(d).name, xen_likeness_to_str(l), what);
 		replace_unprintable(a->err, strlen(a->err));
 	}
-	json_decref(all);
 	return rc;
 }
 
