@@ -6,6 +6,7 @@ ACLOCAL_AMFLAGS = -I m4
 AM_CPPFLAGS = \
 	-D_GNU_SOURCE \
 	-include $(top_builddir)/config.h \
+	-iquote $(top_srcdir)/src \
 	-iquote $(top_srcdir)/src/lib \
 	-iquote $(top_srcdir)/src/lib/process \
 	-iquote $(top_srcdir)/src/lib/loop \
@@ -65,16 +66,7 @@ AM_CPPFLAGS = \
 	-iquote $(top_srcdir)/src/cluster/agent \
 	-iquote $(top_srcdir)/src/cluster/decide \
 	-iquote $(top_srcdir)/src/cluster/model \
-	-iquote $(top_srcdir)/src/ctl/show \
-	-iquote $(top_srcdir)/src/ctl/node \
-	-iquote $(top_srcdir)/src/ctl/overview \
-	-iquote $(top_srcdir)/src/ctl/reconcile \
-	-iquote $(top_srcdir)/src/ctl/schedule \
-	-iquote $(top_srcdir)/src/ctl/remote \
-	-iquote $(top_srcdir)/src/ctl/change \
-	-iquote $(top_srcdir)/src/ctl/disks \
-	-iquote $(top_srcdir)/src/ctl/doctor \
-	-iquote $(top_srcdir)/src/ctl/exerciser \
+	-iquote $(top_srcdir)/src/qualify/exerciser \
 	-iquote $(top_srcdir)/fence/witness \
 	-iquote $(top_srcdir)/fence/qdevice \
 	-iquote $(top_srcdir)/fence/agent \
@@ -139,9 +131,16 @@ include src/history/Makefile.inc
 include src/alert/Makefile.inc
 include src/vm/Makefile.inc
 include src/cluster/Makefile.inc
-include src/ctl/Makefile.inc
+include src/command/Makefile.inc
+include src/node/Makefile.inc
+include src/archive/Makefile.inc
+include src/change/Makefile.inc
+include src/inspect/Makefile.inc
+include src/qualify/Makefile.inc
 include src/import/Makefile.inc
 include src/metrics/Makefile.inc
+include src/service/Makefile.inc
+include src/ctl/Makefile.inc
 include src/libvirt/Makefile.inc
 include src/cockpit/Makefile.inc
 include fence/Makefile.inc

@@ -16,14 +16,14 @@
 
 #include "config_value.h"
 #include "core_dump.h"
-#include "remote.h"
 #include "util.h"
 
-#define TIMEOUT_MS_DEFAULT 30000
 #define TIMEOUT_MS_MAX (3600 * 1000)
 #define ERR_BYTES 1536
 
 /* ---- the command line ---- */
+
+struct command_line cli;
 
 /* Seconds, or with a unit: "5", "2s", "500ms". */
 static int parse_timeout(const char *text, int *out)
@@ -41,14 +41,14 @@ static int parse_timeout(const char *text, int *out)
 	return 0;
 }
 
-static int parse_estimate_option(struct ctl *ctl, int opt, const char *arg, char *err,
+static int parse_estimate_option(int opt, const char *arg, char *err,
 				 size_t err_bytes)
 {
 	uint64_t v;
 	int ms;
 
 	if (opt == 'I') {
-		if (parse_ms(arg, VM_INTERVAL_MS_MIN, VM_INTERVAL_MS_MAX, &ctl->interval_ms) < 0)
+		if (parse_ms(arg, VM_INTERVAL_MS_MIN, VM_INTERVAL_MS_MAX, &cli.interval_ms) < 0)
 			return set_err(err, err_bytes, -EINVAL,
 				       "--interval must be %d to %d ms, not '%s'",
 				       VM_INTERVAL_MS_MIN, VM_INTERVAL_MS_MAX, arg);
@@ -56,13 +56,13 @@ static int parse_estimate_option(struct ctl *ctl, int opt, const char *arg, char
 		if (parse_timeout(arg, &ms) < 0)
 			return set_err(err, err_bytes, -EINVAL,
 				       "--duration must be 1 to 3600 seconds, not '%s'", arg);
-		ctl->duration_ms = (uint32_t)ms;
+		cli.duration_ms = (uint32_t)ms;
 	} else if (parse_uint(arg, 1, INT32_MAX, &v) < 0) {
 		return set_err(err, err_bytes, -EINVAL, "%s, not '%s'", opt == 'L' ?
 			       "--link must be a number of Mbit/s, as 1000" :
 			       "--pid must be a process id", arg);
 	} else {
-		*(opt == 'L' ? &ctl->link_mbit : &ctl->pid) = (uint32_t)v;
+		*(opt == 'L' ? &cli.link_mbit : &cli.pid) = (uint32_t)v;
 	}
 	return 0;
 }
@@ -82,12 +82,20 @@ static int leave_out(struct ctl *ctl, const char *nodes, char *err, size_t err_b
 static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 			size_t err_bytes)
 {
+	size_t n;
+	const struct ctl_option *o = ctl_options(&n);
 	uint64_t v;
 
-	switch (opt) {
-	case 'j':
-		ctl->json = true;
+	for (; n > 0; o++, n--) {
+		if (o->letter != opt || (o->flag == NULL && o->text == NULL))
+			continue;
+		if (o->flag != NULL)
+			*o->flag = true;
+		else
+			*o->text = arg;
 		return 0;
+	}
+	switch (opt) {
 	case 't':
 		ctl->timeout_given = true;
 		if (parse_timeout(arg, &ctl->timeout_ms) < 0)
@@ -98,120 +106,48 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 		if (parse_uint(arg, 1, 1000000000, &v) < 0)
 			return set_err(err, err_bytes, -EINVAL, "--count must be a "
 				       "number from 1, not '%s'", arg);
-		ctl->count = (unsigned int)v;
-		return 0;
-	case 'D':
-		ctl->peer_is_dead = true;
-		return 0;
-	case 'E':
-		ctl->end = true;
-		return 0;
-	case 'F':
-		ctl->force = true;
-		return 0;
-	case 'S':
-		ctl->shell = true;
-		return 0;
-	case 'P':
-		ctl->print = true;
-		return 0;
-	case 'A':
-		ctl->cluster = true;
-		return 0;
-	case 'Y':
-		ctl->overview = true;
+		cli.count = (unsigned int)v;
 		return 0;
 	case 'J':
-		ctl->overview = ctl->follow = true;
-		return 0;
-	case 'W':
-		ctl->wait = true;
-		return 0;
-	case '0':
-		ctl->off = true;
-		return 0;
-	case '1':
-		ctl->on = true;
+		cli.overview = cli.follow = true;
 		return 0;
 	case 'G':
-		if (parse_uint(arg, 0, INT64_MAX, &ctl->generation_above) < 0)
+		if (parse_uint(arg, 0, INT64_MAX, &cli.generation_above) < 0)
 			return set_err(err, err_bytes, -EINVAL,
 				       "--generation-above must be a number, not "
 				       "'%s'", arg);
 		return 0;
-	case 'O':
-		ctl->stale = true;
-		return 0;
 	case '8':
 		return leave_out(ctl, arg, err, err_bytes);
-	case '7':
-		ctl->to = arg;
-		return 0;
-	case 'R':
-		ctl->reboot = true;
-		return 0;
-	case 'v':
-		ctl->verbose = true;
-		return 0;
-	case 'f':
-		ctl->full = true;
-		return 0;
-	case 's':
-		ctl->since = arg;
-		return 0;
 	case 'a':
 		if (parse_uint(arg, 1, 86400, &v) < 0)
 			return set_err(err, err_bytes, -EINVAL,
 				       "--stall-timeout must be 1 to 86400 seconds, not '%s'", arg);
-		ctl->stall_s = (unsigned int)v;
-		return 0;
-	case 'd':
-		ctl->due = true;
+		cli.stall_s = (unsigned int)v;
 		return 0;
 	case 'g':
 		return 0; /* it is the default */
-	case 'l':
-		ctl->lose = arg;
-		return 0;
-	case 'k':
-		ctl->witness_key = true;
-		return 0;
-	case 'B':
-		ctl->background = true;
-		return 0;
 	case '9':
 		ctl->dry_run = true;
 		return 0;
-	case 'Z':
-		ctl->quiesce = true;
-		return 0;
 	case 'X':
-		ctl->accept_data_loss = ctl->peer_is_dead = true;
-		return 0;
-	case 'U':
-		ctl->unattended = true;
-		return 0;
-	case 'M':
-		ctl->cpu_models = true;
+		cli.accept_data_loss = cli.peer_is_dead = true;
 		return 0;
 	case 'N':
-		ctl->cpu_models = true;
-		ctl->among = arg;
-		return 0;
-	case 'K':
-		ctl->disk = arg;
+		cli.cpu_models = true;
+		cli.among = arg;
 		return 0;
 	case '6':
-		if (ctl->maps == CTL_MAPS_MAX)
+		if (cli.maps == CTL_MAPS_MAX)
 			return set_err(err, err_bytes, -EINVAL, "--map is given more than %d times",
 				       CTL_MAPS_MAX);
-		ctl->map[ctl->maps++] = arg;
+		cli.map[cli.maps++] = arg;
 		return 0;
 	case 'I':
 	case 'L':
 	case 'T':
 	case 'Q':
-		return parse_estimate_option(ctl, opt, arg, err, err_bytes);
+		return parse_estimate_option(opt, arg, err, err_bytes);
 	case 'C':
 		ctl->config_dir = arg;
 		return 0;
@@ -281,7 +217,7 @@ static int check_options(const struct ctl *ctl, const char given[128], char *err
 		if (o[i].strict && given[o[i].letter & 127] && !ctl_option_is_for(&o[i], ctl->cmd))
 			return set_err(err, err_bytes, -EINVAL, "%s does not take --%s", ctl->cmd,
 				       o[i].name);
-	if (ctl->shell && ctl->json)
+	if (cli.shell && cli.json)
 		return set_err(err, err_bytes, -EINVAL, "--shell or --json, not both");
 	return 0;
 }
@@ -318,8 +254,8 @@ static int parse_words(struct ctl *ctl, const struct ctl_command **cmd, int n, c
 			return -EINVAL;
 		n--;
 	}
-	ctl->more = words;
-	ctl->n_more = n;
+	cli.more = words;
+	cli.n_more = n;
 	if (n > 0 && ((*cmd)->takes & TAKES_MORE) == 0)
 		return set_err(err, err_bytes, -EINVAL, "%s does not take '%s' (remusctl help)",
 			       ctl->cmd, *words);
@@ -334,7 +270,7 @@ static void print_failure(const struct ctl *ctl, enum ctl_exit x,
 	if (*why == '\0')
 		return;
 	ctl_print_error(x != CTL_USAGE ? ctl->vm : NULL, why);
-	if (!ctl->json)
+	if (!cli.json)
 		return;
 	j = ctl_error_json(x, why);
 	if (j == NULL)
@@ -345,11 +281,20 @@ static void print_failure(const struct ctl *ctl, enum ctl_exit x,
 }
 
 /* Its own options are its own matter. */
-static bool takes_options(int argc, char **argv)
+static bool takes_options(int n, char **words)
 {
-	const struct ctl_command *cmd = argc < 2 ? NULL : ctl_find_command(argv[1]);
+	const struct ctl_command *cmd = n < 1 ? NULL : ctl_find_command(words[0]);
 
 	return cmd != NULL && (cmd->takes & TAKES_OPTIONS) != 0;
+}
+
+static enum ctl_exit run_with_own_options(struct ctl *ctl, int n, char **words, char *err,
+					  size_t err_bytes)
+{
+	ctl->cmd = words[0];
+	cli.more = words + 1;
+	cli.n_more = n - 1;
+	return ctl_find_command(ctl->cmd)->run(ctl, err, err_bytes);
 }
 
 static enum ctl_exit run(struct ctl *ctl, int argc, char **argv, char *err, size_t err_bytes)
@@ -357,26 +302,27 @@ static enum ctl_exit run(struct ctl *ctl, int argc, char **argv, char *err, size
 	const struct ctl_command *cmd = NULL;
 	char given[128] = { 0 };
 
-	if (takes_options(argc, argv)) {
-		ctl->cmd = argv[1];
-		ctl->more = argv + 2;
-		ctl->n_more = argc - 2;
-		return ctl_find_command(ctl->cmd)->run(ctl, err, err_bytes);
-	}
+	if (takes_options(argc - 1, argv + 1))
+		return run_with_own_options(ctl, argc - 1, argv + 1, err, err_bytes);
 	if (parse_options(ctl, argc, argv, given, err, err_bytes) < 0 ||
 	    parse_words(ctl, &cmd, argc - optind, argv + optind, err, err_bytes) < 0 ||
 	    check_options(ctl, given, err, err_bytes) < 0)
 		return CTL_USAGE;
-	return remote_run(ctl, cmd, err, err_bytes);
+	if (cmd->run == ctl_help && takes_options(cli.n_more, cli.more))
+		return run_with_own_options(ctl, 2, (char *[]){ cli.more[0], (char[]){ "--help" }, NULL },
+					    err, err_bytes);
+	ctl_print_news(); /* now with --json */
+	return ctl_run(ctl, cmd, err, err_bytes);
 }
 
 int main(int argc, char **argv)
 {
-	struct ctl ctl = { .timeout_ms = TIMEOUT_MS_DEFAULT, .config_dir = REMUS_CONFDIR };
+	struct ctl ctl = { .timeout_ms = CTL_TIMEOUT_MS_DEFAULT, .config_dir = REMUS_CONFDIR };
 	char err[ERR_BYTES] = "";
 	enum ctl_exit x;
 
 	core_dumps_forbid();
+	ctl_print_news();
 	x = run(&ctl, argc, argv, err, sizeof(err));
 	if (x != CTL_DONE)
 		print_failure(&ctl, x, err);

@@ -9,23 +9,12 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "status_view.h"
+#include "archive/restore/restore.h"
+#include "command/command.h"
+#include "node/remusd_ask.h"
 
-/* remusctl's exit codes are an interface: agents decide by them. */
-enum ctl_exit {
-	CTL_DONE = 0,
-	CTL_REFUSED = 1,     /* remusd said no, or failed */
-	CTL_USAGE = 2,	     /* wrong command line or configuration */
-	CTL_NO_ANSWER = 3,   /* no remusd answers: the VM's state is unknown */
-	CTL_OUTCOME_UNKNOWN = 4, /* asked, but not answered (in time) */
-	CTL_CANNOT_ASK = 5, /* this node lacks what asking takes: memory, shared
-			     * memory, descriptors; remusd may be well */
-	CTL_REPAIRED = 6, /* verify: the disks differed, and are equal now */
-};
-
-#define CTL_MAPS_MAX 16
-
-struct ctl {
+/* What was typed, beside that which is in struct ctl.  Only main() writes it. */
+struct command_line {
 	bool json;
 	bool shell;		/* status: as lines for a shell */
 	bool peer_is_dead;
@@ -42,7 +31,6 @@ struct ctl {
 	bool quiesce;		/* snapshot: freeze the guest's file systems */
 	bool full;		/* snapshot: an archive */
 	const char *since;	/* snapshot: one that continues this archive; NULL: none */
-	const char *schedule;	/* snapshot: the one that it is for, by its id; NULL: none */
 	bool due;		/* schedule: take what is due */
 	unsigned int stall_s;	/* snapshot: copy_job.h; 0: not given */
 	bool unattended;	/* start: no administrator chooses this node */
@@ -52,26 +40,18 @@ struct ctl {
 	const char *map[CTL_MAPS_MAX]; /* restore: "diskN=PATH" */
 	unsigned int maps;
 	uint32_t interval_ms, duration_ms, link_mbit, pid; /* estimate; 0: not given */
-	const char *without;	/* nodes that are down, separated by commas; NULL: none */
-	bool dry_run;		/* apply, restore: only show and check */
 	bool reboot;		/* adopt, export: shut the guest down, and boot it */
 	const char *lose;	/* adopt: kinds of security settings that may be lost; NULL */
 	bool verbose;		/* adopt: all notes */
 	bool background;	/* serve */
 	bool witness_key;	/* reconcile: only fetch that */
-	bool only_wanted_nodes;	/* see node_group_open() */
-	bool quiet;		/* remove, protect: as a step of another command */
 	const char *to;		/* move: a node; export: "libvirt"; NULL: not given */
-	struct remote *remote;	/* requests go to the node that runs the guest; NULL: to this one */
-	int timeout_ms;
-	bool timeout_given;
 	unsigned int count;	/* top: screens before it ends; 0: no end */
-	const char *config_dir;
-	const char *cmd;
-	const char *vm; /* NULL: none was named */
 	char **more; /* words after the VM's name */
 	int n_more;
 };
+
+extern struct command_line cli;
 
 /* ---- remusctl_commands.c ---- */
 
@@ -79,7 +59,7 @@ enum {
 	TAKES_VM = 1,
 	MAY_TAKE_VM = 2,
 	TAKES_MORE = 4,	   /* further words */
-	TAKES_OPTIONS = 8, /* of its own: ctl->more is all that stands behind it */
+	TAKES_OPTIONS = 8, /* of its own: cli.more is all that stands behind it */
 	FROM_SPARE = 16,   /* on a spare node it is for the node that runs the guest */
 	FROM_BACKUP = 32,  /* so it is on the backup */
 	SHOWS_NODE = 64,   /* but its output for scripts is this node's, without --cluster */
@@ -101,6 +81,8 @@ struct ctl_option {
 	const char *only;  /* the commands that it is for; NULL: all */
 	bool strict;	   /* the others refuse it, instead of taking no notice */
 	const char *help;
+	bool *flag;	   /* it is set; or */
+	const char **text; /* it gets the value; or else parse_option() has a case */
 };
 
 const struct ctl_command *ctl_commands(size_t *n);
@@ -127,95 +109,67 @@ enum ctl_exit ctl_cpu_models(const struct ctl *ctl, const struct vm_config *cfg,
 enum ctl_exit ctl_help(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_version(const struct ctl *ctl, char *err, size_t err_bytes);
 
-/* ---- remusctl_ask.c ---- */
+/* ---- remusctl_where.c ---- */
 
-/* Ask the remusd of `vm`.  CTL_DONE with a new reference in *reply (which may
- * still say "ok": false), else the exit code, with a line in `err` that says what
- * to do. */
-enum ctl_exit ctl_ask(const struct ctl *ctl, const char *vm,
-		      const json_t *request, int timeout_ms, json_t **reply,
-		      char *err, size_t err_bytes);
+/* Runs the command, with ctl->remote if it is for another node's remusd. */
+enum ctl_exit ctl_run(struct ctl *ctl, const struct ctl_command *cmd, char *err, size_t err_bytes);
 
-/* Between two polls: sleeps, unless now_boot_ms() has reached `end_ms`; false then. */
-bool ctl_pause(uint64_t end_ms, unsigned int ms);
+/* ---- remusctl_print.c ---- */
+
+/* From now on the rooms' news are printed. */
+void ctl_print_news(void);
+void ctl_print_json(const json_t *j);
+void ctl_print_new(json_t *j); /* and frees it */
+void ctl_print_names(const json_t *names); /* " a, b" */
+/* `vm` may be NULL. */
+void ctl_print_error(const char *vm, const char *why);
+/* An error as --json prints it; NULL without memory. */
+json_t *ctl_error_json(enum ctl_exit x, const char *why);
 
 /* ---- remusctl_do.c ---- */
 
 enum ctl_exit ctl_status(const struct ctl *ctl, char *err, size_t err_bytes);
-/* Ask, and make a refusal an exit code too.  Takes `request`; *reply is there in both
- * cases. */
-enum ctl_exit ctl_request(const struct ctl *ctl, json_t *request, json_t **reply, char *err,
-			  size_t err_bytes);
-/* Does this refusal say that remusd does not know the command? */
-bool ctl_is_older(const json_t *reply);
-/* --timeout, or else an hour: for a boot or a shutdown, which remusd or Pacemaker limits by itself. */
-int ctl_long_timeout_ms(const struct ctl *ctl);
-/* Until the machine, whose guest runs here, is protected, and say so. */
-enum ctl_exit ctl_wait_protected(const struct ctl *ctl, char *err, size_t err_bytes);
-void ctl_print_json(const json_t *j);
+/* With --json as it is, and else as in "web: checkpoint: done, epoch 12". */
+void ctl_print_reply(const struct ctl *ctl, const json_t *reply);
 /* ctl->cmd is what remusd is to do. */
 enum ctl_exit ctl_action(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_start(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_set(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_shutdown(const struct ctl *ctl, char *err, size_t err_bytes);
 
-/* ---- remusctl_move.c, remusctl_console.c ---- */
-
-enum ctl_exit ctl_move(const struct ctl *ctl, char *err, size_t err_bytes);
-enum ctl_exit ctl_move_to(const struct ctl *ctl, char *err, size_t err_bytes);
-enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes);
-/* That of a guest on this node, in *fd.  It takes the lock unless *lock is a descriptor. */
-enum ctl_exit ctl_console_open(const struct ctl *ctl, int *fd, int *lock, char *err,
-			       size_t err_bytes);
-
-/* ---- remusctl_protect.c, remusctl_rekey.c, remusctl_witness.c ---- */
-
-enum ctl_exit ctl_protect(const struct ctl *ctl, char *err, size_t err_bytes);
-enum ctl_exit ctl_rekey(const struct ctl *ctl, char *err, size_t err_bytes);
-enum ctl_exit ctl_alert(const struct ctl *ctl, char *err, size_t err_bytes);
-enum ctl_exit ctl_reconcile(const struct ctl *ctl, char *err, size_t err_bytes);
-enum ctl_exit ctl_witness(const struct ctl *ctl, char *err, size_t err_bytes);
-
-/* ---- remusctl_apply.c, remusctl_remove.c, remusctl_restart.c, remusctl_serve.c ---- */
-
-enum ctl_exit ctl_apply(const struct ctl *ctl, char *err, size_t err_bytes);
-enum ctl_exit ctl_edit(const struct ctl *ctl, char *err, size_t err_bytes);
-enum ctl_exit ctl_remove(const struct ctl *ctl, char *err, size_t err_bytes);
-enum ctl_exit ctl_restart(const struct ctl *ctl, char *err, size_t err_bytes);
-enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes);
-
-/* ---- remusctl_devices.c ---- */
+/* ---- remusctl_change.c ---- */
 
 enum ctl_exit ctl_attach(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_detach(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_insert(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_eject(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_rekey(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_restart(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_remove(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_witness(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_protect(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_move(const struct ctl *ctl, char *err, size_t err_bytes);
+/* These two free what they print; the first returns `x`. */
+enum ctl_exit ctl_report_protected(const struct ctl *ctl, enum ctl_exit x, json_t *status);
+struct removal_result;
+void ctl_report_removal(const struct ctl *ctl, struct removal_result *r);
 
-/* ---- remusctl_snapshot.c ---- */
+/* ---- remusctl_archive.c ---- */
 
 enum ctl_exit ctl_snapshot(const struct ctl *ctl, char *err, size_t err_bytes);
-
-/* ---- remusctl_resize.c ---- */
-
-enum ctl_exit ctl_resize(const struct ctl *ctl, char *err, size_t err_bytes);
-
-/* ---- remusctl_restore.c ---- */
-
+enum ctl_exit ctl_schedule(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_restore(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes);
 
-/* ---- own_store.c ---- */
+/* ---- remusctl_apply.c, remusctl_alert.c, and a file for each of the others ---- */
 
-/* Applies the journal and checks the disks, as a store does when it starts.  They are not shared,
- * and no remusd runs.  With `for_use` the files then have what the summary says, also after a resync
- * that was cut.  0, or -errno with a line. */
-struct disk_summary;
-int ctl_disks_summary(const struct vm_config *cfg, bool for_use, struct disk_summary *out,
-		      char *err, size_t err_bytes);
-
-/* ---- remusctl_schedule.c ---- */
-
-enum ctl_exit ctl_schedule(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_apply(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_edit(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_alert(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_reconcile(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_resize(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_serve(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* ---- remusctl_verify.c ---- */
 
@@ -242,39 +196,6 @@ void show_status(FILE *f, const json_t *status);
 /* Further rows, for which it waits up to a second for Pacemaker. */
 void show_cluster_rows(FILE *f, const json_t *status);
 
-/* ---- remusctl_show.c: JSON of a status as text for people ---- */
-
-/* The state, in few words: "primary, syncing 40 %". */
-void show_summary(const json_t *status, char *buf, size_t bytes);
-/* How much of a copy to the backup is done: 0 to 100; -1: none is under way. */
-int show_percent(const json_t *status);
-/* What to do in this state, when there is something: "if beta is dead: ..."; "". */
-const char *show_advice(const json_t *status, char *buf, size_t bytes);
-/* "12.3 ms"; "4.5 MB" */
-const char *show_us(long long us, char *buf, size_t bytes);
-const char *show_bytes(double n, char *buf, size_t bytes);
-/* Members of an object, and of an object in it; 0 or "" when not there. */
-long long show_num(const json_t *j, const char *key);
-long long show_num2(const json_t *j, const char *outer, const char *key);
-const char *show_str(const json_t *j, const char *key);
-
-/* ---- remusctl_text.c ---- */
-
-/* `text` in `buf`, cut to fit, fit for a terminal and for JSON: control characters
- * and what is no UTF-8 stand there as \xNN. */
-char *text_clean(const char *text, char *buf, size_t bytes);
-/* One line on standard error, after the program's name, and cleaned in the same way. */
-void ctl_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
-/* That for an error.  `vm` may be NULL. */
-void ctl_print_error(const char *vm, const char *why);
-/* An error as --json prints it; NULL without memory. */
-json_t *ctl_error_json(enum ctl_exit x, const char *why);
-/* The same for every string in `j`. */
-void json_clean(json_t *j);
-
-/* Columns that it takes on a screen: a Chinese letter has two, an accent none. */
-int text_columns(const char *text);
-
 /* ---- remusctl_screen.c: what may be done to `f`, and how ---- */
 
 enum paint { PAINT_NONE = 0, PAINT_GOOD, PAINT_BUSY, PAINT_BAD, PAINT_HEAD };
@@ -300,16 +221,11 @@ void table_print(FILE *f, const json_t *vms, const json_t *before, double second
 
 /* ---- remusctl_progress.c ---- */
 
-/* A line on standard error that follows the copy to the backup, where that is a terminal.
- * Begin with zeroes. */
-struct progress {
-	bool shown;
-	uint64_t began_ns;
-	double left_at_first; /* bytes */
-	double disks;	      /* the most that they ever lacked */
-};
-void progress_show(struct progress *p, const json_t *status);
-void progress_end(struct progress *p);
+/* A line on standard error, for a terminal, which replaces the last one until progress_end(). */
+void progress_line(const char *line);
+void progress_of_sync(const json_t *status);
+void progress_of_copy(const char *verb, const char *name, uint64_t at, uint64_t bytes);
+void progress_end(void);
 
 /* ---- remusctl_shell.c ---- */
 
@@ -321,14 +237,14 @@ void show_shell(FILE *f, json_t *status);
 
 enum ctl_exit ctl_top(const struct ctl *ctl, char *err, size_t err_bytes);
 
-/* ---- remusctl_cluster.c, src/import, src/metrics ---- */
+/* ---- remusctl_cluster.c, remusctl_overview.c, remusctl_adopt.c ---- */
 
 enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_list_overview(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_export(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_adopt(const struct ctl *ctl, char *err, size_t err_bytes);
 
-/* With options of their own: all words behind the command are ctl->more. */
+/* With options of their own: all words behind the command are cli.more. */
 enum ctl_exit ctl_import(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_qualify(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_metrics(const struct ctl *ctl, char *err, size_t err_bytes);
@@ -339,10 +255,6 @@ enum ctl_exit ctl_report(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_list(const struct ctl *ctl, char *err, size_t err_bytes);
 /* An array with an object for each; NULL: there is no such folder. */
 json_t *list_machines(const struct ctl *ctl, char *err, size_t err_bytes);
-
-/* ---- remusctl_decide.c ---- */
-
-enum ctl_exit ctl_decide(const struct ctl *ctl, char *err, size_t err_bytes);
 
 /* ---- remusctl_doctor.c ---- */
 

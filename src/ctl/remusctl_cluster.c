@@ -8,7 +8,7 @@
 
 #include "cluster_tool.h"
 #include "cluster_view.h"
-#include "confirm.h"
+#include "inspect/confirm.h"
 #include "remusctl.h"
 #include "util.h"
 
@@ -150,12 +150,12 @@ enum ctl_exit ctl_list_cluster(const struct ctl *ctl, char *err, size_t err_byte
 	json_array_foreach(vms, i, vm)
 		confirm_protected(&confirmation, ctl, vm);
 	json_clean(vms);
-	if (!ctl->json) {
+	if (!cli.json) {
 		print(vms);
 		print_notes(vms);
 	}
 	top = json_pack("{s:b, s:o}", "ok", 1, "vms", vms);
-	if (ctl->json)
+	if (cli.json)
 		ctl_print_json(top);
 	json_decref(top);
 	return CTL_DONE;

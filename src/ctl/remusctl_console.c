@@ -8,9 +8,6 @@
  *                                          |          the guest is gone: where is it?
  *                                          '-- found --'--- nowhere --> done, and said
  *
- * The emulator takes one client at a time and lets the next one wait without a word;
- * so whoever has the console holds a lock, in a file that says who that is.
- *
  * The terminal is put back on every way out: signals set a flag.
  */
 #include <errno.h>
@@ -25,16 +22,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "read_file.h"
-#include "remote.h"
-#include "unix_connect.h"
+#include "node/remote/remote.h"
+#include "remusctl.h"
 #include "util.h"
 
 #define ESCAPE 0x1d /* Ctrl-], as telnet and virsh have it */
 #define QUIET_MS 1000 /* behind the end of a pipe */
 #define LOOK_AGAIN_NS 200000000
-#define TURN_NS UINT64_C(2000000000) /* an emulator that is busy answers later */
-#define CONNECTING 2 /* SS_CONNECTING in linux/net.h */
 
 enum ended { BY_USER, BY_GUEST, BY_SIGNAL, BY_OUTPUT };
 
@@ -166,105 +160,7 @@ static enum ended serve(struct console *c)
 	return BY_SIGNAL;
 }
 
-/* ---- who has it ---- */
-
-/* 0; -EWOULDBLOCK with a line that says who. */
-static int take_lock(const char *path, int *fd, char *err, size_t err_bytes)
-{
-	const struct passwd *pw = getpwuid(getuid());
-	const char *tty = ttyname(STDIN_FILENO);
-	char who[128] = "";
-	ssize_t r;
-
-	*fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
-	if (*fd < 0)
-		return 0; /* remusd could not make it */
-	if (flock(*fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK) {
-		r = read(*fd, who, sizeof(who) - 1);
-		close(*fd);
-		*fd = -1;
-		return set_err(err, err_bytes, -EWOULDBLOCK,
-			       "%s has the console: only one user can connect at a time",
-			       r > 0 ? who : "another user");
-	}
-	snprintf(who, sizeof(who), "%.40s on %.40s (process %ld)",
-		 pw == NULL ? "somebody" : pw->pw_name, tty == NULL ? "no terminal" : tty,
-		 (long)getpid());
-	if (ftruncate(*fd, 0) < 0 || write(*fd, who, strlen(who)) < 0)
-		return 0; /* /run is full; the lock counts */
-	return 0;
-}
-
-/* Has the emulator taken our connection?  Until then it stands in the kernel's list as one
- * that is being made, under the path it goes to (net/unix/af_unix.c, unix_seq_show()). */
-static bool waits_in_line(const char *path)
-{
-	struct file_lines f = file_lines_open("/proc/net/unix");
-	bool waits = false;
-	unsigned int state;
-
-	while (!waits && file_lines_next(&f)) {
-		const char *at = strchr(f.line, '/');
-
-		waits = at != NULL && strcmp(at, path) == 0 &&
-			sscanf(f.line, "%*s %*s %*s %*s %*s %x", &state) == 1 && state == CONNECTING;
-	}
-	file_lines_close(&f);
-	return waits;
-}
-
-static int await_turn(const char *path, char *err, size_t err_bytes)
-{
-	static const struct timespec pause = { .tv_nsec = 20000000 };
-	uint64_t end = now_mono_ns() + TURN_NS;
-
-	while (waits_in_line(path)) {
-		if (now_mono_ns() >= end)
-			return set_err(err, err_bytes, -EBUSY,
-				       "another program has the console, connected to %s: 'fuser "
-				       "%s' shows which", path, path);
-		nanosleep(&pause, NULL);
-	}
-	return 0;
-}
-
 /* ---- where it is ---- */
-
-static enum ctl_exit ask(const struct ctl *ctl, const char *cmd, json_t **reply, char *err,
-			 size_t err_bytes)
-{
-	enum ctl_exit x = ctl_request(ctl, json_pack("{s:s}", "cmd", cmd), reply, err, err_bytes);
-
-	if (x == CTL_REFUSED && ctl_is_older(*reply))
-		set_err(err, err_bytes, -EIO,
-			"its remusd is too old to offer a console: upgrade remus-ha on both nodes, "
-			"then move the guest");
-	return x;
-}
-
-enum ctl_exit ctl_console_open(const struct ctl *ctl, int *fd, int *lock, char *err,
-			       size_t err_bytes)
-{
-	json_t *reply = NULL;
-	enum ctl_exit x = ask(ctl, "console", &reply, err, err_bytes);
-	const char *path = show_str(reply, "path");
-
-	if (x == CTL_DONE && *lock < 0 &&
-	    take_lock(show_str(reply, "lock"), lock, err, err_bytes) < 0)
-		x = CTL_REFUSED;
-	if (x == CTL_DONE) {
-		*fd = unix_connect(path, SOCK_STREAM);
-		if (*fd < 0) {
-			set_err(err, err_bytes, *fd, "%s: %s", path, strerror(-*fd));
-			x = CTL_REFUSED;
-		} else if (await_turn(path, err, err_bytes) < 0) {
-			close(*fd);
-			x = CTL_REFUSED;
-		}
-	}
-	json_decref(reply);
-	return x;
-}
 
 /* Here, or through remus-node(8). */
 static enum ctl_exit find(const struct ctl *ctl, struct console *c, int *lock, char *err,
@@ -302,7 +198,7 @@ static enum ctl_exit find_again(const struct ctl *ctl, struct console *c, int *l
 		x = find(ctl, c, lock, err, err_bytes);
 		if (x == CTL_DONE || (x == CTL_NO_ANSWER && !follows))
 			return x;
-		known = ask(ctl, "status", &s, err, err_bytes) == CTL_DONE &&
+		known = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, err_bytes) == CTL_DONE &&
 			((!follows && status_view(s).role == SEEN_BACKUP && status_view(s).link_up) ||
 			 status_view(s).state == SEEN_FAILED);
 	} while (!known && caught == 0 && now_mono_ns() < end);

@@ -7,54 +7,16 @@
 #include <string.h>
 #include <time.h>
 
+#include "archive/last_inquiry.h"
+#include "archive/schedule/schedule.h"
+#include "change/change.h"
+#include "change/config_next.h"
 #include "compression.h"
-#include "config_next.h"
-#include "last_inquiry.h"
-#include "remusctl.h"
+#include "inspect/standing.h"
 #include "recover_policy.h"
-#include "schedule.h"
-#include "standing.h"
+#include "remusctl.h"
 #include "util.h"
 #include "vm_config.h"
-
-/* Versions up to 0.3.0 have only the sentence. */
-bool ctl_is_older(const json_t *reply)
-{
-	return json_is_true(json_object_get(reply, "unknown_command")) ||
-	       strncmp(show_str(reply, "error"), "unknown command", 15) == 0;
-}
-
-enum ctl_exit ctl_request(const struct ctl *ctl, json_t *request, json_t **reply, char *err,
-			  size_t err_bytes)
-{
-	enum ctl_exit x;
-
-	if (request == NULL) {
-		set_err(err, err_bytes, -ENOMEM, "out of memory");
-		return CTL_REFUSED;
-	}
-	x = ctl_ask(ctl, ctl->vm, request, ctl->timeout_ms, reply, err,
-		    err_bytes);
-	json_decref(request);
-	if (x == CTL_DONE && !json_is_true(json_object_get(*reply, "ok"))) {
-		set_err(err, err_bytes, -EIO, "%s",
-			show_str(*reply, "error"));
-		if (ctl_is_older(*reply))
-			set_err(err, err_bytes, -EIO,
-				"its remusd is too old to support %s: 'systemctl restart "
-				"remusd@%s' starts the new one, and preserves the guest; under "
-				"Pacemaker, use 'remusctl keep %s'",
-				ctl->cmd, ctl->vm, ctl->vm);
-		x = CTL_REFUSED;
-	}
-	return x;
-}
-
-void ctl_print_json(const json_t *j)
-{
-	json_dumpf(j, stdout, JSON_INDENT(2));
-	putchar('\n');
-}
 
 /* With --json the reply is the output. */
 static enum ctl_exit ask(const struct ctl *ctl, json_t *request,
@@ -62,7 +24,7 @@ static enum ctl_exit ask(const struct ctl *ctl, json_t *request,
 {
 	enum ctl_exit x = ctl_request(ctl, request, reply, err, err_bytes);
 
-	if (x == CTL_DONE && ctl->json)
+	if (x == CTL_DONE && cli.json)
 		ctl_print_json(*reply);
 	return x;
 }
@@ -73,14 +35,14 @@ enum ctl_exit ctl_status(const struct ctl *ctl, char *err, size_t err_bytes)
 	enum ctl_exit x = ask(ctl, json_pack("{s:s}", "cmd", "status"), &reply,
 			      err, err_bytes);
 
-	if (x == CTL_DONE && ctl->shell)
+	if (x == CTL_DONE && cli.shell)
 		show_shell(stdout, reply);
-	else if (x == CTL_DONE && !ctl->json)
+	else if (x == CTL_DONE && !cli.json)
 		show_status(stdout, reply);
-	if (x == CTL_DONE && !ctl->json && !ctl->shell && ctl->remote != NULL &&
+	if (x == CTL_DONE && !cli.json && !cli.shell && ctl->remote != NULL &&
 	    standing_is_spare(ctl->config_dir, ctl->vm))
 		printf("  %-10s a spare\n", "this node");
-	if (x == CTL_DONE && !ctl->json && !ctl->shell) {
+	if (x == CTL_DONE && !cli.json && !cli.shell) {
 		json_t *schedule = schedule_json(ctl->config_dir, ctl->vm);
 
 		if (schedule != NULL)
@@ -108,90 +70,23 @@ static void print_done(const struct ctl *ctl, const json_t *reply)
 	putchar('\n');
 }
 
+void ctl_print_reply(const struct ctl *ctl, const json_t *reply)
+{
+	if (cli.json)
+		ctl_print_json(reply);
+	else
+		print_done(ctl, reply);
+}
+
 static enum ctl_exit do_request(const struct ctl *ctl, json_t *request,
 				char *err, size_t err_bytes)
 {
 	json_t *reply = NULL;
-	enum ctl_exit x = ask(ctl, request, &reply, err, err_bytes);
+	enum ctl_exit x = ctl_request(ctl, request, &reply, err, err_bytes);
 
-	if (x == CTL_DONE && !ctl->json)
-		print_done(ctl, reply);
+	if (x == CTL_DONE)
+		ctl_print_reply(ctl, reply);
 	json_decref(reply);
-	return x;
-}
-
-/* ---- protect --wait ---- */
-
-/* What moves while the first copy is under way. */
-struct seen {
-	long long pages, epochs, sent, disks;
-	bool link_up;
-};
-
-static bool moved(struct seen *last, const json_t *status)
-{
-	struct seen now = {
-		.pages = show_num(status, "sync_done_pages"),
-		.epochs = show_num(status, "epochs"),
-		.sent = show_num(status, "sync_bytes_sent"),
-		.disks = show_num(status, "disks_differ_bytes"),
-		.link_up = status_view(status).link_up,
-	};
-	/* The disks go first.  Their figure rises with the guest's writes, also without a backup. */
-	bool same = now.pages == last->pages && now.epochs == last->epochs &&
-		    now.sent == last->sent && now.link_up == last->link_up &&
-		    now.disks >= last->disks;
-
-	*last = now;
-	return !same;
-}
-
-static int not_yet(const json_t *status, uint64_t deadline, char *err,
-		   size_t err_bytes)
-{
-	char summary[256];
-
-	if (status_view(status).runs_guest && now_mono_ns() < deadline)
-		return 0;
-	show_summary(status, summary, sizeof(summary));
-	return set_err(err, err_bytes, -ETIMEDOUT, "not protected: %s: see "
-		       "'remusctl status %s'", summary, show_str(status, "vm"));
-}
-
-/* A large guest takes its time: it is given up when nothing has moved for
- * --timeout.  remusd goes on trying. */
-enum ctl_exit ctl_wait_protected(const struct ctl *ctl, char *err, size_t err_bytes)
-{
-	static const struct timespec pause = { .tv_nsec = 200000000 };
-	uint64_t wait_ns = (uint64_t)ctl->timeout_ms * 1000000u;
-	uint64_t deadline = now_mono_ns() + wait_ns;
-	struct progress line = { 0 };
-	struct seen last = { 0 };
-	json_t *s = NULL;
-	enum ctl_exit x;
-
-	for (;; nanosleep(&pause, NULL)) {
-		json_decref(s);
-		x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s,
-				err, err_bytes);
-		if (x != CTL_DONE || status_view(s).is_protected)
-			break;
-		progress_show(&line, s);
-		/* Checkpoints go on with an unfit backup, and bring no protection. */
-		if (moved(&last, s) && !status_view(s).unfit)
-			deadline = now_mono_ns() + wait_ns;
-		if (not_yet(s, deadline, err, err_bytes) < 0) {
-			x = CTL_REFUSED;
-			break;
-		}
-	}
-	progress_end(&line);
-	if (x == CTL_DONE && ctl->json)
-		ctl_print_json(s);
-	else if (x == CTL_DONE)
-		printf("%s: %s: done: protected by %s\n", ctl->vm, ctl->cmd,
-		       show_str(s, "peer"));
-	json_decref(s);
 	return x;
 }
 
@@ -202,10 +97,11 @@ static enum ctl_exit protect_and_wait(const struct ctl *ctl, json_t *request,
 	enum ctl_exit x = ctl_request(ctl, request, &reply, err, err_bytes);
 
 	json_decref(reply);
-	return x == CTL_DONE ? ctl_wait_protected(ctl, err, err_bytes) : x;
+	if (x != CTL_DONE)
+		return x;
+	x = protection_await(ctl, &reply, err, err_bytes);
+	return ctl_report_protected(ctl, x, reply);
 }
-
-/* ---- the others ---- */
 
 /* After a handover the guest runs nowhere until somebody says so. */
 static void print_where_to_activate(const struct ctl *ctl)
@@ -218,11 +114,6 @@ static void print_where_to_activate(const struct ctl *ctl)
 		printf("%s: runs nowhere until 'remusctl activate %s' on %s\n",
 		       ctl->vm, ctl->vm, show_str(s, "peer"));
 	json_decref(s);
-}
-
-int ctl_long_timeout_ms(const struct ctl *ctl)
-{
-	return ctl->timeout_given ? ctl->timeout_ms : 3600 * 1000;
 }
 
 static enum ctl_exit request_patiently(const struct ctl *ctl, json_t *request, char *err,
@@ -239,41 +130,41 @@ enum ctl_exit ctl_action(const struct ctl *ctl, char *err, size_t err_bytes)
 	json_t *request = json_pack("{s:s}", "cmd", ctl->cmd);
 	enum ctl_exit x;
 
-	if (request != NULL && ctl->peer_is_dead)
+	if (request != NULL && cli.peer_is_dead)
 		json_object_set_new(request, "peer_is_dead", json_true());
-	if (request != NULL && ctl->peer_is_dead && !ctl->unattended)
+	if (request != NULL && cli.peer_is_dead && !cli.unattended)
 		json_object_set_new(request, "attended", json_true());
-	if (request != NULL && ctl->accept_data_loss)
+	if (request != NULL && cli.accept_data_loss)
 		json_object_set_new(request, "accept_data_loss", json_true());
-	if (request != NULL && ctl->unattended)
+	if (request != NULL && cli.unattended)
 		json_object_set_new(request, "unattended", json_true());
-	if (request != NULL && ctl->on)
+	if (request != NULL && cli.on)
 		json_object_set_new(request, "on", json_true());
-	if (request != NULL && ctl->force)
+	if (request != NULL && cli.force)
 		json_object_set_new(request, "force", json_true());
-	if (request != NULL && ctl->end)
+	if (request != NULL && cli.end)
 		json_object_set_new(request, "end", json_true());
-	if (request != NULL && ctl->generation_above > 0)
+	if (request != NULL && cli.generation_above > 0)
 		json_object_set_new(request, "generation_above",
 				    json_integer((json_int_t)
-						 ctl->generation_above));
-	if (ctl->wait)
+						 cli.generation_above));
+	if (cli.wait)
 		return protect_and_wait(ctl, request, err, err_bytes);
 	/* The agent has less time, and looks at the status afterwards. */
-	if (ctl->end || (strcmp(ctl->cmd, "start") == 0 && !ctl->unattended))
+	if (cli.end || (strcmp(ctl->cmd, "start") == 0 && !cli.unattended))
 		return request_patiently(ctl, request, err, err_bytes);
 	x = do_request(ctl, request, err, err_bytes);
-	if (x == CTL_DONE && !ctl->json && strcmp(ctl->cmd, "demote") == 0)
+	if (x == CTL_DONE && !cli.json && strcmp(ctl->cmd, "demote") == 0)
 		print_where_to_activate(ctl);
 	return x;
 }
 
 enum ctl_exit ctl_start(const struct ctl *ctl, char *err, size_t err_bytes)
 {
-	if (!ctl->unattended && !ctl->accept_data_loss && ctl_is_served(ctl->config_dir) &&
+	if (!cli.unattended && !cli.accept_data_loss && ctl_is_served(ctl->config_dir) &&
 	    ctl_check_forgotten(ctl, err, err_bytes) < 0)
 		return CTL_REFUSED;
-	config_next_take(ctl);
+	config_next_take(ctl, cli.peer_is_dead);
 	return ctl_action(ctl, err, err_bytes);
 }
 
@@ -304,7 +195,7 @@ enum ctl_exit ctl_shutdown(const struct ctl *ctl, char *err, size_t err_bytes)
 			"shutdown\n",
 			ctl->vm);
 	x = request_patiently(ctl, json_pack("{s:s}", "cmd", "shutdown"), err, err_bytes);
-	if (x == CTL_DONE && !ctl->json)
+	if (x == CTL_DONE && !cli.json)
 		print_how_to_boot(ctl);
 	return x;
 }
@@ -356,15 +247,15 @@ enum ctl_exit ctl_set(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	json_t *request = json_pack("{s:s}", "cmd", "set");
 
-	if (ctl->n_more == 0) {
+	if (cli.n_more == 0) {
 		json_decref(request);
 		set_err(err, err_bytes, -EINVAL,
 			"set needs interval=TIME, peer=NODE, recover=PROGRAMS or "
 			"compression=" COMPRESSION_NAMES);
 		return CTL_USAGE;
 	}
-	for (int i = 0; i < ctl->n_more; i++) {
-		if (add_setting(request, ctl->more[i], err, err_bytes) < 0) {
+	for (int i = 0; i < cli.n_more; i++) {
+		if (add_setting(request, cli.more[i], err, err_bytes) < 0) {
 			json_decref(request);
 			return CTL_USAGE;
 		}

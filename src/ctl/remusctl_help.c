@@ -56,22 +56,14 @@ static void help_for(FILE *f, const struct ctl_command *c)
 	fprintf(f, "Example:\n  %s\n\nMore is in remusctl(8).\n", c->example);
 }
 
-enum ctl_exit ctl_help(const struct ctl *ctl, char *err, size_t err_bytes)
+enum ctl_exit ctl_help(const struct ctl *, char *err, size_t err_bytes)
 {
-	const char *topic = ctl->n_more == 0 ? NULL : ctl->more[0];
+	const char *topic = cli.n_more == 0 ? NULL : cli.more[0];
 	const struct ctl_command *c = topic == NULL ? NULL : ctl_find_command(topic);
 
 	if (topic == NULL) {
 		help_for_all(stdout);
 		return CTL_DONE;
-	}
-	if (c != NULL && (c->takes & TAKES_OPTIONS) != 0) {
-		char option[] = "--help", *words[] = { ctl->more[0], option, NULL };
-		struct ctl own = *ctl;
-
-		own.more = words + 1;
-		own.n_more = 1;
-		return c->run(&own, err, err_bytes);
 	}
 	if (c != NULL) {
 		help_for(stdout, c);
@@ -81,11 +73,11 @@ enum ctl_exit ctl_help(const struct ctl *ctl, char *err, size_t err_bytes)
 	return CTL_USAGE;
 }
 
-enum ctl_exit ctl_version(const struct ctl *ctl, char *err, size_t err_bytes)
+enum ctl_exit ctl_version(const struct ctl *, char *err, size_t err_bytes)
 {
 	(void)err;
 	(void)err_bytes;
-	if (ctl->json)
+	if (cli.json)
 		printf("{\"name\": \"" PACKAGE "\", \"version\": \"%s\"}\n", remus_version);
 	else
 		printf("remusctl (" PACKAGE ") %s\n", remus_version);

@@ -67,9 +67,8 @@ src_import_libimport_a_SOURCES += $(libvirt_sources)
 endif
 EXTRA_DIST += $(libvirt_sources)
 
-# It uses the other library, which therefore stands behind it once more.
-IMPORT_LIBS = src/import/libimport.a $(REMUS_LIBS) $(LIBXML2_LIBS)
-src_remusctl_SOURCES += \
+IMPORT_LIBS = src/import/libimport.a $(INSPECT_LIBS) $(LIBXML2_LIBS)
+src_import_libimport_a_SOURCES += \
 	src/import/adopt/adopt.h \
 	src/import/adopt/adopt_disks.c \
 	src/import/adopt/adopt_former.c \
@@ -94,7 +93,6 @@ src_remusctl_SOURCES += \
 	src/import/adopt/original_merge.c \
 	src/import/adopt/save_image.c \
 	src/import/adopt/save_image.h \
-	src/import/adopt/remusctl_adopt.c \
-	src/import/remusctl_export.c \
-	src/import/remusctl_import.c
-src_remusctl_LDADD += $(IMPORT_LIBS)
+	src/import/adopt/adopt.c \
+	src/import/export_stopped.c \
+	src/import/import_commands.h

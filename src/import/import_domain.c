@@ -9,9 +9,9 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "command/command.h"
 #include "disk_image.h"
 #include "private_file.h"
-#include "remusctl.h"
 #include "shell_word.h"
 #include "source.h"
 #include "tpm_copy.h"

@@ -9,11 +9,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "command/command.h"
 #include "config_text.h"
 #include "libvirt.h"
 #include "proxmox.h"
 #include "read_file.h"
-#include "remusctl.h"
 #include "util.h"
 
 /* ---- reading ---- */

@@ -56,7 +56,7 @@ static void disconnect(struct view_console *c)
 	c->typed_bytes = 0;
 }
 
-/* As in remusctl_console.c: the file names its holder, and a full /run costs only the lock. */
+/* As in console_lock.c: the file names its holder, and a full /run costs only the lock. */
 static int take_lock(struct view_console *c)
 {
 	char path[PATH_MAX];

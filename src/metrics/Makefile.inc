@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # src/metrics/Makefile.inc - a machine's figures, for Prometheus and as a page.
 
-# What asks nobody, for its tests too.
 noinst_LIBRARIES += src/metrics/libmetrics.a
 src_metrics_libmetrics_a_SOURCES = \
+	src/metrics/metrics_ask.c \
+	src/metrics/metrics_ask.h \
 	src/metrics/metrics_http.c \
 	src/metrics/metrics_http.h \
 	src/metrics/metrics_text.c \
@@ -16,14 +17,7 @@ src_metrics_libmetrics_a_SOURCES = \
 	src/metrics/report_page.c \
 	src/metrics/report_words.c
 src_metrics_libmetrics_a_CFLAGS = $(AM_CFLAGS) $(LIBMICROHTTPD_CFLAGS)
-METRICS_LIBS = src/metrics/libmetrics.a $(LIBMICROHTTPD_LIBS) $(REMUS_LIBS) -lm
-
-src_remusctl_SOURCES += \
-	src/metrics/metrics_ask.c \
-	src/metrics/metrics_ask.h \
-	src/metrics/remusctl_metrics.c \
-	src/metrics/remusctl_report.c
-src_remusctl_LDADD += $(METRICS_LIBS)
+METRICS_LIBS = src/metrics/libmetrics.a $(LIBMICROHTTPD_LIBS) $(ARCHIVE_LIBS) -lm
 
 if HAVE_SYSTEMD
 nodist_systemdsystemunit_DATA += src/metrics/remus-metrics.service

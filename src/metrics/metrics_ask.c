@@ -11,9 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "archive/schedule/schedule.h"
 #include "config_value.h"
-#include "schedule.h"
-#include "standing.h"
+#include "node/spare.h"
 #include "util.h"
 #include "vm_config.h"
 
@@ -56,7 +56,7 @@ static void ask_one(struct asking *a, struct metrics_vm *vm)
 	json_decref(reply);
 	json_decref(req);
 	if (x == CTL_REFUSED || x == CTL_CANNOT_ASK) {
-		ctl_print_error(vm->vm, err);
+		ctl_warn("%s: %s", vm->vm, err);
 		atomic_fetch_add(&a->unknown, 1);
 		return;
 	}

@@ -5,8 +5,8 @@
 
 #include <stddef.h>
 
+#include "command/command.h"
 #include "metrics_text.h"
-#include "remusctl.h"
 
 /* Asks all of them beside each other, each for at most ctl->timeout_ms, so that one that hangs
  * neither hides nor delays the others.  They come in the order of their names.  Nothing is

@@ -11,7 +11,7 @@
 overview_ticks() {
 	# shellcheck disable=SC2016 # expands in the host
 	host_exec "$1" bash -c '
-		for pattern in "^remusctl list" "^remusctl serve" "^remusd" "^corosync |^/usr/lib.*/pacemaker-(based|fenced|controld)"; do
+		for pattern in "^remusctl list" "^remus-node " "^remusd" "^corosync |^/usr/lib.*/pacemaker-(based|fenced|controld)"; do
 			pids=$(pgrep -d , -f "$pattern")
 			[[ $pattern != ^remusctl* || -z $pids ]] || # with their sandboxes
 				pids=$(pgrep -d , -s "$(ps -o sid= -p "$pids" | xargs | tr " " ,)")

@@ -9,6 +9,7 @@ FUZZERS_ALL = \
 	tests/fuzz/fuzz_disk_messages \
 	tests/fuzz/fuzz_evidence \
 	tests/fuzz/fuzz_intake \
+	tests/fuzz/fuzz_node_message \
 	tests/fuzz/fuzz_page_pack \
 	tests/fuzz/fuzz_page_record \
 	tests/fuzz/fuzz_qemu_stream \
@@ -82,6 +83,10 @@ tests_fuzz_fuzz_disk_files_LDADD = $(FUZZER_MAIN) $(REMUS_LIBS)
 tests_fuzz_fuzz_disk_messages_SOURCES = tests/fuzz/fuzz_disk_messages.c
 tests_fuzz_fuzz_disk_messages_LDFLAGS = $(FUZZER_LINK)
 tests_fuzz_fuzz_disk_messages_LDADD = $(FUZZER_MAIN) $(REMUS_LIBS)
+
+tests_fuzz_fuzz_node_message_SOURCES = tests/fuzz/fuzz_node_message.c src/service/operations.c
+tests_fuzz_fuzz_node_message_LDFLAGS = $(FUZZER_LINK)
+tests_fuzz_fuzz_node_message_LDADD = $(FUZZER_MAIN) $(INSPECT_LIBS)
 
 tests_fuzz_fuzz_evidence_SOURCES = tests/fuzz/fuzz_evidence.c
 tests_fuzz_fuzz_evidence_LDFLAGS = $(FUZZER_LINK)

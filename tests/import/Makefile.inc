@@ -15,28 +15,25 @@ TESTS += $(IMPORT_SH)
 EXTRA_DIST += $(IMPORT_SH) tests/import/data tests/import/run_directory \
 	tests/import/round_trip.py tests/import/with_libvirt
 
-tests_import_test_adopt_checks_SOURCES = tests/import/test_adopt_checks.c \
-	src/import/adopt/adopt_disks.c src/import/adopt/adopt_peers.c \
-	src/import/adopt/adopt_source.c src/ctl/remote/remote_files.c \
-	src/ctl/remote/remote_provide.c src/ctl/show/remusctl_text.c
+tests_import_test_adopt_checks_SOURCES = tests/import/test_adopt_checks.c
 tests_import_test_adopt_checks_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
 tests_import_test_adopt_checks_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=child_run,--wrap=links_read \
-	-Wl,--wrap=virsh,--wrap=virsh_prints,--wrap=qemu_program_probe,--wrap=ctl_warn
-tests_import_test_adopt_rivals_SOURCES = tests/import/test_adopt_rivals.c \
-	src/import/adopt/adopt_rivals.c src/ctl/show/remusctl_text.c
-tests_import_test_adopt_rivals_LDADD = $(CLUSTER_LIBS) $(IMPORT_LIBS) $(CMOCKA_LIBS)
-tests_import_test_adopt_rivals_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ctl_warn
-tests_import_test_former_SOURCES = tests/import/test_former.c src/import/adopt/former.c \
-	src/import/adopt/former_constraints.c src/import/adopt/former_group.c
-tests_import_test_former_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
-tests_import_test_export_SOURCES = tests/import/test_export.c src/ctl/show/remusctl_text.c
+	-Wl,--wrap=virsh,--wrap=virsh_prints,--wrap=qemu_program_probe,--wrap=node_group_call,--wrap=node_self \
+	-Wl,--wrap=adopt_say,--wrap=adopt_check_writers,--wrap=adopt_note_obstacle
+tests_import_test_adopt_rivals_SOURCES = tests/import/test_adopt_rivals.c
+tests_import_test_adopt_rivals_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
+tests_import_test_adopt_rivals_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=node_self,--wrap=node_same_file,--wrap=adopt_note_obstacle
+tests_import_test_former_SOURCES = tests/import/test_former.c
+tests_import_test_former_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
+tests_import_test_export_SOURCES = tests/import/test_export.c
 tests_import_test_export_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
-tests_import_test_import_SOURCES = tests/import/test_import.c src/ctl/show/remusctl_text.c
+tests_import_test_import_SOURCES = tests/import/test_import.c
 tests_import_test_import_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
 tests_import_test_import_meaning_SOURCES = tests/import/test_import_meaning.c \
-	tests/import/imported.h src/ctl/show/remusctl_text.c
+	tests/import/imported.h
 tests_import_test_import_meaning_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
 tests_import_test_import_nothing_lost_SOURCES = tests/import/test_import_nothing_lost.c \
-	tests/import/imported.h src/ctl/show/remusctl_text.c
+	tests/import/imported.h
 tests_import_test_import_nothing_lost_CPPFLAGS = $(AM_CPPFLAGS) $(LIBXML2_CFLAGS)
 tests_import_test_import_nothing_lost_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)

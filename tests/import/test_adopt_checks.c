@@ -7,7 +7,7 @@
 #include "child_run.h"
 #include "links.h"
 #include "qemu_program.h"
-#include "remote.h"
+#include "node/remote/remote.h"
 
 #pragma GCC diagnostic ignored "-Wmissing-prototypes" /* of the wrappers */
 #pragma GCC diagnostic ignored "-Wunused-parameter"
@@ -24,7 +24,6 @@ static struct adopt a;
 static struct node_group group;
 static char disk[80], betas_file[80], obstacles[4096], warning[512];
 static const char *migration, *jobs, *measured, *alpha, *beta;
-static bool beta_is_old;
 static unsigned int dumps;
 static int dump_rc;
 
@@ -64,60 +63,42 @@ int __wrap_links_read(struct links *l)
 }
 
 /* The real operation, on beta's own file. */
-static json_t *look_on_beta(json_t *request)
+static void look_on_beta(struct file_request q, struct file_reply *r)
 {
-	struct node_call c = { .request = request, .reply = json_object() };
-
-	json_object_set_new(request, "path", json_string(betas_file));
-	if (beta_is_old)
-		json_object_del(request, "sum");
-	assert_int_equal(node_op_file(&c), 0);
-	return c.reply;
+	q.path = betas_file;
+	assert_int_equal(node_op_file.serve(&(struct node_call){}, &q, r), 0);
 }
 
-enum ctl_exit node_group_call(struct node_group *g, struct node_member *m, json_t *request,
-			      json_t **reply, char *err, size_t err_bytes)
+enum ctl_exit __wrap_node_group_call(struct node_group *g, struct node_member *m,
+				     struct node_exchange x, char *err, size_t err_bytes)
 {
-	if (strcmp(show_str(request, "op"), "file") == 0)
-		*reply = look_on_beta(request);
+	json_t *reply = json_loads(m == g->self ? alpha : beta, 0, NULL);
+
+	node_exchange_cancel(x);
+	if (x.operation == &node_op_file)
+		look_on_beta(*(const struct file_request *)x.request, x.reply);
 	else
-		*reply = json_loads(m == g->self ? alpha : beta, 0, NULL);
-	json_decref(request);
-	assert_non_null(*reply);
+		assert_int_equal(message_unpack(&host_reply_type, reply, MESSAGE_PARTIAL, x.reply,
+						err, err_bytes),
+				 0);
+	json_decref(reply);
 	return CTL_DONE;
 }
 
 /* ---- the rest of remusctl ---- */
 
 /* clang-format off */
-int node_self(const struct vm_config *c) { return 0; }
-json_t *config_doc_pack_text(const char *text) { return json_null(); }
-long long show_num(const json_t *j, const char *name) { return json_integer_value(json_object_get(j, name)); }
-void adopt_say(const struct adopt *of, const char *format, ...) {}
-json_t *config_doc_pack(const void *data, size_t bytes) { return json_null(); }
-char *config_doc_unpack(const json_t *j, size_t *bytes) { return NULL; } /* NOLINT: as declared */
-int node_put(struct node_call *c, const char *name, json_t *j) { return json_object_set_new(c->reply, name, j); }
-void node_session_release(struct node_session *s) {}
-void adopt_check_writers(struct adopt *of) {}
+int __wrap_node_self(const struct vm_config *c) { return 0; }
+void __wrap_adopt_say(const struct adopt *of, const char *format, ...) {}
+void __wrap_adopt_check_writers(struct adopt *of) {}
 /* clang-format on */
 
-const char *show_str(const json_t *j, const char *name)
+static void hear(enum news kind, const char *line)
 {
-	const char *text = json_string_value(json_object_get(j, name));
-
-	return text != NULL ? text : "";
+	snprintf(warning, sizeof(warning), "%s", line);
 }
 
-__attribute__((format(printf, 1, 2))) void __wrap_ctl_warn(const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(warning, sizeof(warning), format, args);
-	va_end(args);
-}
-
-int adopt_note_obstacle(struct adopt *of, int rc)
+int __wrap_adopt_note_obstacle(struct adopt *of, int rc)
 {
 	size_t used = strlen(obstacles);
 
@@ -155,12 +136,11 @@ static int begin(void **state)
 		.way = ADOPT_LIVE, .self = "alpha", .ctl.vm = "web", .domain.uuid = "1"
 	};
 	group = (struct node_group){ .ctl = &a.ctl, .members = 2, .self = group.member };
-	group.member[0].describes_host = group.member[1].describes_host = true;
+	ctl_listen(&(struct listener){ .hear = hear });
 	strcpy(group.member[1].node.name, "beta");
 	migration = "{}";
 	jobs = "[]";
 	alpha = beta = USUAL("");
-	beta_is_old = false;
 	dumps = dump_rc = 0;
 	snprintf(disk, sizeof(disk), "%s/disk", dir);
 	snprintf(betas_file, sizeof(betas_file), "%s/betas", dir);
@@ -289,15 +269,12 @@ static void a_kernel_or_initrd_of_the_same_size_is_compared(void **state)
 
 	boots[0].kernel = boots[1].initrd = disk;
 	for (const struct vm_config *c = boots; c < boots + ARRAY_LEN(boots); c++) {
-		beta_is_old = false;
 		write_image(betas_file, "raw", 3);
 		assert_int_equal(remote_provide(&p, c, true), 0);
 		write_image(betas_file, "war", 3);
 		assert_int_equal(remote_provide(&p, c, true), -EEXIST);
 		assert_non_null(strstr(a.err, "beta has another"));
 		assert_int_equal(remote_provide(&p, c, false), 0); /* it has had the VM before */
-		beta_is_old = true;
-		assert_int_equal(remote_provide(&p, c, true), 0);
 		assert_int_equal(truncate(betas_file, 512), 0);
 		assert_int_equal(remote_provide(&p, c, true), -EEXIST);
 	}

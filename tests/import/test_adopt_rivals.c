@@ -14,10 +14,10 @@ static char file[80], text[2048], obstacle[sizeof(a.err)];
 static unsigned int warnings;
 
 /* clang-format off */
-int node_self(const struct vm_config *c) { return 0; }
-bool node_same_file(const char *one, const char *other) { return same(one, other); }
-void __wrap_ctl_warn(const char *format, ...) { warnings++; }
-int adopt_note_obstacle(struct adopt *of, int rc) { memcpy(obstacle, of->err, sizeof(obstacle)); return 0; }
+int __wrap_node_self(const struct vm_config *c) { return 0; }
+bool __wrap_node_same_file(const char *one, const char *other) { return same(one, other); }
+static void hear(enum news kind, const char *line) { warnings++; }
+int __wrap_adopt_note_obstacle(struct adopt *of, int rc) { memcpy(obstacle, of->err, sizeof(obstacle)); return 0; }
 static const char *query(struct cluster *c, const char *const *argv, bool all, unsigned int s) { return text; }
 /* clang-format on */
 
@@ -111,5 +111,6 @@ int main(void)
 		cmocka_unit_test(a_command_line_may_start_it),
 	};
 
+	ctl_listen(&(struct listener){ .hear = hear });
 	return cmocka_run_group_tests(tests, make_dir, drop_dir);
 }

@@ -5,7 +5,7 @@
 # remus-node.service has.  Tests start `remusctl serve` so, or it would see more than it does on a host.
 
 node_service_capabilities() {
-	sed -n 's/^CapabilityBoundingSet=/ /p' "${BASH_SOURCE[0]%/*}/../../src/ctl/remus-node.service.in" |
+	sed -n 's/^CapabilityBoundingSet=/ /p' "${BASH_SOURCE[0]%/*}/../../src/service/remus-node.service.in" |
 		tr -d '\n' | sed 's/ CAP_/,+/g'
 }
 

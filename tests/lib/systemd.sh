@@ -81,9 +81,9 @@ systemd_product_units() { # HOST SBINDIR PKGDATADIR
 	local unit=$TOP_DIR/src/remusd@.service.in
 	local paths=(-e "s|@sbindir@|$2|g" -e 's|@confdir@|/etc/remus|g' -e "s|@pkgdatadir@|$3|g")
 	sed "${paths[@]}" "$unit" | systemd_unit "$1" remusd@.service
-	sed "${paths[@]}" "$TOP_DIR/src/ctl/remus-node.service.in" | systemd_unit "$1" remus-node.service
-	sed "${paths[@]}" "$TOP_DIR/src/ctl/remus-archive.service.in" | systemd_unit "$1" remus-archive.service
-	systemd_unit "$1" remus-archive.timer <"$TOP_DIR/src/ctl/remus-archive.timer"
+	sed "${paths[@]}" "$TOP_DIR/src/service/remus-node.service.in" | systemd_unit "$1" remus-node.service
+	sed "${paths[@]}" "$TOP_DIR/src/archive/schedule/remus-archive.service.in" | systemd_unit "$1" remus-archive.service
+	systemd_unit "$1" remus-archive.timer <"$TOP_DIR/src/archive/schedule/remus-archive.timer"
 	grep -e '^\[Unit\]' -e '^After=' "$unit" | systemd_unit "$1" pacemaker.service.d/remus-ha.conf
 }
 

@@ -3,16 +3,13 @@
 
 # It sends test_apply.sh's requests to remus-node.
 check_PROGRAMS += tests/pair/node_caller
-tests_pair_node_caller_SOURCES = tests/pair/node_caller.c src/ctl/node/node_link.c
-tests_pair_node_caller_LDADD = $(REMUS_LIBS)
+tests_pair_node_caller_SOURCES = tests/pair/node_caller.c
+tests_pair_node_caller_LDADD = $(NODE_LIBS)
 
 check_PROGRAMS += tests/pair/remusctl-lines
 tests_pair_remusctl_lines_SOURCES = $(src_remusctl_SOURCES) tests/pair/change_lines.c
 tests_pair_remusctl_lines_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=ctl_edit
 tests_pair_remusctl_lines_LDADD = $(src_remusctl_LDADD)
-
-tests_unit_ctl_test_config_doc_SOURCES = tests/unit/ctl/test_config_doc.c src/ctl/node/config_doc.c
-tests_unit_ctl_test_config_doc_LDADD = $(UNIT_LIBS)
 
 # The shell test makes its streams with it.
 check_PROGRAMS += tests/pair/make_stream

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config_change.h"
+#include "node/config_change.h"
 
 enum ctl_exit __wrap_ctl_edit(const struct ctl *ctl, char *err, size_t err_bytes);
 

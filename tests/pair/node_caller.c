@@ -6,7 +6,7 @@
 #include "cluster_key.h"
 #include "config_value.h"
 #include "key_file.h"
-#include "node_link.h"
+#include "node/node_link.h"
 
 #define WAIT_MS 60000
 

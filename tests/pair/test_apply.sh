@@ -177,7 +177,7 @@ does a check vm1
 echo "-- requests that remusctl does not send"
 call() { out=$("$build/tests/pair/node_caller" 192.0.2.2 vm1 "$dir/key") || fail "b has hung up: $out"; }
 packed() { sed -e "$1" "$dir/b/vm1.conf" | base64 -w 0; }
-prepare="\"op\":\"prepare\",\"id\":\"1\",\"old_conf\":\"$(packed '')\""
+prepare="\"op\":\"prepare\",\"id\":\"1\",\"old_conf\":\"$(packed '')\",\"old_next\":null,\"next\":null"
 program=$(packed '$a on_change = /bin/true')
 before=$(files)
 call <<END
@@ -187,11 +187,13 @@ call <<END
 {"op":"commit","id":"1"}
 {$prepare,"conf":"$program","own":"$program"}
 {$prepare,"conf":"$(packed '')","key":"$(base64 <"$dir/key")"}
+{"op":"commit"}
+{"op":"remove","step":"state","next_vm_id":-1}
 {"op":"remove","step":"state"}
 {"op":"remove","step":"config"}
 END
 for refusal in 'needs the lock' "does not forward 'stop'" 'not prepared' 'may not set this on_change' \
-	'key of another VM' 'remusd still runs'; do
+	'key of another VM' "'id' is missing" "'next_vm_id' is -1" 'remusd still runs'; do
 	says "$refusal"
 done
 RANDOM=1

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The conformance run: the exerciser (src/ctl/exerciser) keeps all devices busy, and finds nothing
+# The conformance run: the exerciser (src/qualify/exerciser) keeps all devices busy, and finds nothing
 # wrong after any of FAILOVERS (3) failovers.  Every 50th is followed by a switchover and a reboot.
 # Each resumed QEMU must equal the original (same_guest.py).
 # MACHINES ("q35 pc"), ACCEL (tcg) and TINY_QEMU may be given; PLAIN_STOPS=1 does without short pauses.

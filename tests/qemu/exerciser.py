@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Judges the board of a running exerciser (src/ctl/exerciser/exerciser_board.h).
+"""Judges the board of a running exerciser (src/qualify/exerciser/exerciser_board.h).
 
 exerciser.py MEMORY BOOTS [KIND...]
 

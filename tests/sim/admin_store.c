@@ -309,7 +309,7 @@ int store_sizes_keep(struct store *)
 	return 0;
 }
 
-int store_sizes_follow(struct store *, unsigned int, uint64_t, bool)
+int store_sizes_follow(struct store *, unsigned int, uint64_t, enum rest_of_disk)
 {
 	return 0;
 }

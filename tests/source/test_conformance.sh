@@ -18,7 +18,7 @@ covers() { # REGEX-BEFORE FILE ARRAY
 		fail "src/config/$2 has no array $3"
 	for name in $names; do
 		grep -qE -- "$1${name/\*/[a-z-]*}([, ]|$)" <<<"$lines" ||
-			complain "add $name to tests/qemu/all_devices.sh, and a driver to src/ctl/exerciser"
+			complain "add $name to tests/qemu/all_devices.sh, and a driver to src/qualify/exerciser"
 	done
 }
 covers "-device " qemu_args.c devices
@@ -31,7 +31,7 @@ covers "^disk .* format=" vm_config_disks.c formats
 for name in $(grep -rohP '"\K[A-Za-z][A-Za-z0-9-]+(?=,(id|tpmdev)=)' src/guest/qemu --include=*.c | sort -u); do
 	case $name in
 	socket | null | file | tap | hubport | dgram | emulator | memory-backend-*) ;; # no devices
-	*) grep -rqF "\"$name\"" src/ctl/exerciser || complain "src/ctl/exerciser has no driver for $name" ;;
+	*) grep -rqF "\"$name\"" src/qualify/exerciser || complain "src/qualify/exerciser has no driver for $name" ;;
 	esac
 done
 exit "$failed"

@@ -13,7 +13,8 @@ layers=(src/lib src/config src/ipc src/link src/pages src/stream src/gate src/st
 	src/guest "src/guest/preload,src/guest/dirty,src/guest/tpm" "src/guest/qemu,src/guest/xen"
 	src/epoch "src/epoch/primary,src/epoch/backup"
 	src/recovery "src/host,src/history,src/alert" src/vm
-	src/cluster src/ctl src/import src/metrics src/libvirt
+	src/cluster src/command src/node "src/archive,src/qualify" src/change src/inspect
+	"src/import,src/metrics,src/service" src/ctl src/libvirt
 	fence/witness "fence/qdevice,fence/agent")
 
 declare -A layer_of folder_of home_of
@@ -43,6 +44,16 @@ while IFS=: read -r file header; do
 	[ "$used" = "$home" ] || [ "${layer_of[$used]}" -lt "${layer_of[$home]}" ] ||
 		complain "$file includes $header of $used"
 done < <(grep -o '^# *include "[^"]*' "${files[@]}" | sed 's/:.*"/:/')
+
+# The rooms of remusctl and remus-node.  Only the listed files have a process of their own to end, or pass on
+# what their child has printed.
+rooms=(src/{command,node,archive,qualify,change,inspect,import,metrics})
+found=$(grep -rlE --include='*.c' --exclude-dir=exerciser \
+	'\b(v?printf|puts|putchar|perror|_?exit)\(|\bstd(out|err)\b[,)]' "${rooms[@]}" | LC_ALL=C sort | xargs)
+[ "$found" = "src/archive/copy_job.c src/inspect/doctor/doctor.c" ] ||
+	complain "a room neither prints nor exits; use ctl_tell(), or return it: $found"
+found=$(grep -rlF --include='*.[ch]' '"op"' "${rooms[@]}" src/service src/ctl | grep -v '^src/qualify/' || :)
+[ -z "$found" ] || complain "declare a node's request by NODE_DECLARE(): $found"
 
 makers='src/epoch/primary/epoch.c
 src/gate/permit.c

@@ -17,7 +17,7 @@ only() { # REGEX HEADER FILE...: outside src/standing
 only '\bticket_cmp\(' last_holder.h src/cluster/decide/tickets.c \
 	src/epoch/{backup/standby_link,handshake}.c src/ticket/ticket_move.c
 only 'ra_compare_tickets\(' last_holder.h src/cluster/decide/{boot,tickets}.c
-only '(\.|->)newest\[' last_holder.h src/ctl/schedule/schedule_state.c \
+only '(\.|->)newest\[' last_holder.h src/archive/schedule/schedule_state.c \
 	src/ticket/{ticket_founding,ticket_proposer,ticket_register,witness_message}.c
 only '"generation"\) *[<>]' survival.h
 only 'SEEN_PROTECTED' survival.h

@@ -25,7 +25,7 @@ only 'pthread_create\(' thread.h src/guest/preload/rpc_preload.c src/lib/loop/th
 only '(fgets|getline|getdelim)\(' read_file.h fence/agent/fence_options.c src/lib/read_file.c
 # A message may quote a file, a tool or another node.
 found=$(grep -rlF --include='*.[ch]' '"remusctl: ' src fence | xargs)
-[ "$found" = src/ctl/show/remusctl_text.c ] || complain "use ctl_warn(): remusctl's prefix is in $found"
+[ "$found" = src/ctl/remusctl_print.c ] || complain "use ctl_warn(): remusctl's prefix is in $found"
 # RHEL 9 has neither.
 only 'CURLOPT_PROTOCOLS_STR' curl_loop.h src/lib/loop/curl_loop.c
 found=$(grep -rlF --include='*.[ch]' 'include <sys/pidfd.h>' src fence tests | xargs)

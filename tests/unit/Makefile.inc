@@ -23,6 +23,7 @@ UNIT_TESTS = \
 	tests/unit/link/test_admission \
 	tests/unit/alert/test_alert \
 	tests/unit/ctl/test_config_doc \
+	tests/unit/node/test_message \
 	tests/unit/config/test_config_disks \
 	tests/unit/cluster/test_decide_action \
 	tests/unit/cluster/test_decide_held \
@@ -512,8 +513,12 @@ tests_unit_ctl_test_remusctl_check_SOURCES = tests/unit/ctl/test_remusctl_check.
 	tests/unit/ctl/run_remusctl.h
 tests_unit_ctl_test_remusctl_check_LDADD = $(UNIT_LIBS)
 
-tests_unit_ctl_test_disk_match_SOURCES = tests/unit/ctl/test_disk_match.c src/ctl/disks/disk_match.c
-tests_unit_ctl_test_disk_match_LDADD = $(UNIT_LIBS)
+tests_unit_ctl_test_config_doc_SOURCES = tests/unit/ctl/test_config_doc.c
+tests_unit_ctl_test_config_doc_LDADD = $(NODE_LIBS) $(UNIT_LIBS)
+tests_unit_node_test_message_SOURCES = tests/unit/node/test_message.c
+tests_unit_node_test_message_LDADD = $(NODE_LIBS) $(UNIT_LIBS)
+tests_unit_ctl_test_disk_match_SOURCES = tests/unit/ctl/test_disk_match.c
+tests_unit_ctl_test_disk_match_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
 
 tests_unit_standing_test_last_holder_SOURCES = tests/unit/standing/test_last_holder.c
 tests_unit_standing_test_last_holder_LDADD = $(UNIT_LIBS)
@@ -521,29 +526,23 @@ tests_unit_standing_test_last_holder_LDADD = $(UNIT_LIBS)
 tests_unit_standing_test_survival_SOURCES = tests/unit/standing/test_survival.c
 tests_unit_standing_test_survival_LDADD = $(UNIT_LIBS)
 
-tests_unit_ctl_test_capacity_SOURCES = tests/unit/ctl/test_capacity.c \
-	src/ctl/doctor/capacity.c src/ctl/doctor/doctor_judge.c
-tests_unit_ctl_test_capacity_LDADD = $(AGENT_LIBS) $(UNIT_LIBS)
-tests_unit_ctl_test_overview_judge_SOURCES = tests/unit/ctl/test_overview_judge.c \
-	src/ctl/overview/overview_judge.c src/ctl/show/remusctl_show.c
-tests_unit_ctl_test_overview_judge_LDADD = $(AGENT_LIBS) $(UNIT_LIBS)
-tests_unit_ctl_test_schedule_SOURCES = tests/unit/ctl/test_schedule.c \
-	src/ctl/schedule/schedule_rules.c
-tests_unit_ctl_test_schedule_LDADD = $(UNIT_LIBS)
-tests_unit_ctl_test_doctor_judge_SOURCES = tests/unit/ctl/test_doctor_judge.c \
-	src/ctl/doctor/doctor_judge.c
-tests_unit_ctl_test_doctor_judge_LDADD = $(UNIT_LIBS)
+tests_unit_ctl_test_capacity_SOURCES = tests/unit/ctl/test_capacity.c
+tests_unit_ctl_test_capacity_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
+tests_unit_ctl_test_overview_judge_SOURCES = tests/unit/ctl/test_overview_judge.c
+tests_unit_ctl_test_overview_judge_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
+tests_unit_ctl_test_schedule_SOURCES = tests/unit/ctl/test_schedule.c
+tests_unit_ctl_test_schedule_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
+tests_unit_ctl_test_doctor_judge_SOURCES = tests/unit/ctl/test_doctor_judge.c
+tests_unit_ctl_test_doctor_judge_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
 
 tests_unit_cluster_test_decide_SOURCES = tests/unit/cluster/test_decide.c
 tests_unit_cluster_test_decide_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_ctl_test_estimate_model_SOURCES = tests/unit/ctl/test_estimate_model.c \
-	src/ctl/doctor/estimate_model.c
-tests_unit_ctl_test_estimate_model_LDADD = $(UNIT_LIBS)
+tests_unit_ctl_test_estimate_model_SOURCES = tests/unit/ctl/test_estimate_model.c
+tests_unit_ctl_test_estimate_model_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
 
-tests_unit_ctl_test_remusctl_show_SOURCES = tests/unit/ctl/test_remusctl_show.c \
-	src/ctl/show/remusctl_show.c
-tests_unit_ctl_test_remusctl_show_LDADD = $(UNIT_LIBS)
+tests_unit_ctl_test_remusctl_show_SOURCES = tests/unit/ctl/test_remusctl_show.c
+tests_unit_ctl_test_remusctl_show_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
 
 sender_world = tests/unit/epoch/sender_world.h tests/unit/epoch/sender_guest.h \
 	tests/unit/epoch/fake_conn.h tests/unit/no_threads.h

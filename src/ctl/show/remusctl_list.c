@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "config_value.h"
+#include "inspect/standing.h"
 #include "remusctl.h"
-#include "standing.h"
 #include "util.h"
 #include "vm_config.h"
 
@@ -100,17 +100,17 @@ enum ctl_exit ctl_list(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	json_t *all, *top;
 
-	if (ctl->overview)
+	if (cli.overview)
 		return ctl_list_overview(ctl, err, err_bytes);
-	if (ctl->cluster)
+	if (cli.cluster)
 		return ctl_list_cluster(ctl, err, err_bytes);
 	all = list_machines(ctl, err, err_bytes);
 	if (all == NULL)
 		return CTL_USAGE;
-	if (!ctl->json)
+	if (!cli.json)
 		table_print(stdout, all, NULL, 0);
 	top = json_pack("{s:b, s:o}", "ok", 1, "vms", all);
-	if (ctl->json && top != NULL) {
+	if (cli.json && top != NULL) {
 		json_dumpf(top, stdout, JSON_INDENT(2));
 		putchar('\n');
 	}

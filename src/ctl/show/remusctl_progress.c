@@ -10,6 +10,34 @@
 #define NARROW 72	   /* no room for bars */
 #define GUESS_AFTER_S 1.0 /* before that nothing is known about the pace */
 
+static struct progress {
+	bool shown;
+	uint64_t began_ns;
+	double left_at_first; /* bytes */
+	double disks;	      /* the most that they ever lacked */
+} progress;
+
+/* A line that is longer than the screen could not be written over. */
+void progress_line(const char *line)
+{
+	const int columns = screen_columns(stderr);
+
+	fprintf(stderr, "\r\033[K%.*s", columns > 1 ? columns - 1 : 79, line);
+	progress.shown = true;
+}
+
+void progress_of_copy(const char *verb, const char *name, uint64_t at, uint64_t bytes)
+{
+	const int percent = (int)((double)at * 100 / (double)bytes);
+	char line[256], bar[BAR_CELLS + 3], size[32];
+
+	snprintf(line, sizeof(line), "%3d %% %s %s %s, %s", percent,
+		 screen_bar(bar, sizeof(bar), percent, BAR_CELLS), verb, name,
+		 show_bytes((double)bytes, size, sizeof(size)));
+	replace_unprintable(line, strlen(line));
+	progress_line(line);
+}
+
 static void put_part(char *line, size_t bytes, const char *what, int percent, bool bars)
 {
 	size_t n = strlen(line);
@@ -32,8 +60,9 @@ static void put_time_left(char *line, size_t bytes, const struct progress *p, do
 		snprintf(line + n, bytes - n, "  %d:%02d left", (int)s / 60, (int)s % 60);
 }
 
-void progress_show(struct progress *p, const json_t *status)
+void progress_of_sync(const json_t *status)
 {
+	struct progress *p = &progress;
 	int percent = show_percent(status), columns = screen_columns(stderr);
 	double disks = (double)show_num(status, "disks_differ_bytes");
 	double left = disks + (double)(show_num(status, "sync_total_pages") -
@@ -41,7 +70,7 @@ void progress_show(struct progress *p, const json_t *status)
 	bool bars = columns >= NARROW;
 	char line[256];
 
-	if (!screen_is(stderr) || percent < 0)
+	if (percent < 0)
 		return;
 	if (p->began_ns == 0) {
 		p->began_ns = now_mono_ns();
@@ -54,15 +83,12 @@ void progress_show(struct progress *p, const json_t *status)
 	if (p->disks > 0)
 		put_part(line, sizeof(line), "disks", (int)(100 - disks * 100 / p->disks), bars);
 	put_time_left(line, sizeof(line), p, left);
-	/* A line that is longer than the screen could not be written over. */
-	fprintf(stderr, "\r\033[K%.*s", columns > 1 ? columns - 1 : 79, line);
-	fflush(stderr);
-	p->shown = true;
+	progress_line(line);
 }
 
-void progress_end(struct progress *p)
+void progress_end(void)
 {
-	if (p->shown)
+	if (progress.shown)
 		fputs("\r\033[K", stderr);
-	p->shown = false;
+	progress = (struct progress){ 0 };
 }

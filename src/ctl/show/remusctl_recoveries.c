@@ -45,7 +45,7 @@ enum ctl_exit ctl_recoveries(const struct ctl *ctl, char *err, size_t err_bytes)
 				       err_bytes);
 	size_t i;
 
-	if (rc == CTL_DONE && ctl->json) {
+	if (rc == CTL_DONE && cli.json) {
 		ctl_print_json(reply);
 	} else if (rc == CTL_DONE) {
 		json_clean(reply);

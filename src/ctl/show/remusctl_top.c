@@ -49,7 +49,7 @@ static void enter(struct top *t)
 	sigaction(SIGINT, &sa, NULL);
 	sigaction(SIGTERM, &sa, NULL);
 	sigaction(SIGHUP, &sa, NULL);
-	t->screen = screen_is(stdout) && !t->ctl->json;
+	t->screen = screen_is(stdout) && !cli.json;
 	if (!t->screen)
 		return;
 	t->keys = tcgetattr(STDIN_FILENO, &t->saved) == 0;
@@ -160,7 +160,7 @@ static void print_line(struct top *t, const json_t *s)
 
 static void show_silence(const struct top *t, enum ctl_exit x, const char *err)
 {
-	if (t->ctl->json) {
+	if (cli.json) {
 		json_t *j = ctl_error_json(x, err);
 
 		json_dumpf(j, stdout, JSON_COMPACT), putchar('\n');
@@ -186,7 +186,7 @@ static enum ctl_exit one(struct top *t, char *err, size_t err_bytes)
 	}
 	if (x != CTL_DONE)
 		show_silence(t, x, err);
-	else if (t->ctl->json)
+	else if (cli.json)
 		json_dumpf(reply, stdout, JSON_COMPACT), putchar('\n');
 	else if (t->screen)
 		draw_screen(t, reply);
@@ -224,7 +224,7 @@ static enum ctl_exit all(struct top *t, char *err, size_t err_bytes)
 
 	if (vms == NULL)
 		return CTL_USAGE;
-	if (t->ctl->json) {
+	if (cli.json) {
 		json_dumpf(vms, stdout, JSON_COMPACT), putchar('\n');
 	} else if (t->screen) {
 		fputs("\033[H\033[2J", stdout);
@@ -273,7 +273,7 @@ enum ctl_exit ctl_top(const struct ctl *ctl, char *err, size_t err_bytes)
 	for (unsigned int n = 1;; n++) {
 		x = ctl->vm == NULL ? all(&t, err, err_bytes) : one(&t, err, err_bytes);
 		fflush(stdout);
-		if (ferror(stdout) || (ctl->count != 0 && n >= ctl->count) ||
+		if (ferror(stdout) || (cli.count != 0 && n >= cli.count) ||
 		    !wait_period(&t))
 			break;
 	}
@@ -281,7 +281,7 @@ enum ctl_exit ctl_top(const struct ctl *ctl, char *err, size_t err_bytes)
 	json_decref(t.before);
 	if (ended)
 		return CTL_DONE;
-	if (x != CTL_DONE && ctl->json && ctl->vm != NULL) {
+	if (x != CTL_DONE && cli.json && ctl->vm != NULL) {
 		ctl_print_error(ctl->vm, err);
 		*err = '\0'; /* show_silence() has printed its object */
 	}

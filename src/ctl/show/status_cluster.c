@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* status_cluster.c - the rows of `remusctl status` that come from Pacemaker's CIB. */
+#include "change/witness_cluster.h"
 #include "cluster.h"
 #include "cluster_fencing.h"
 #include "cluster_tool.h"
 #include "remusctl.h"
 #include "survival.h"
 #include "util.h"
-#include "witness_cluster.h"
 
 #define PATIENCE_MS 1000
 #define CRM_MON_S 3 /* Pacemaker has just answered, but may be busy with a lost node */

@@ -15,8 +15,9 @@
 #define REMUS_ADOPT_H
 
 #include "cluster_tool.h"
+#include "import_commands.h"
 #include "import_domain.h"
-#include "node_group.h"
+#include "node/node_group.h"
 #include "util.h"
 #include "xen_needs.h"
 
@@ -30,6 +31,8 @@ enum adopt_way {
 
 struct adopt {
 	struct ctl ctl;
+	struct adopt_args args;
+	bool is_quiet; /* after an obstacle */
 	struct cluster cluster;
 	struct node_files files;
 	enum adopt_way way;

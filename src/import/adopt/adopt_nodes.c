@@ -4,13 +4,13 @@
 #include <unistd.h>
 
 #include "adopt.h"
+#include "node/node_files.h"
+#include "change/witness_calls.h"
+#include "change/witness_cluster.h"
 #include "cluster_key.h"
 #include "cluster_tool.h"
-#include "libvirt_domains.h"
-#include "node_remove.h"
-#include "remote.h"
-#include "witness_calls.h"
-#include "witness_cluster.h"
+#include "node/remote/libvirt_domains.h"
+#include "node/remote/remote.h"
 
 #define PROBE_ID CLUSTER_PROBE_ID
 #define POLL_MS 500

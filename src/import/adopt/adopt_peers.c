@@ -4,8 +4,8 @@
 
 #include "adopt.h"
 #include "disk_image.h"
+#include "node/remote/remote.h"
 #include "qemu_cpu.h"
-#include "remote.h"
 
 /* False: it has not told, and that is reported. */
 static bool ask(struct adopt *a, struct node_group *g, struct node_member *m, struct host_reply *r)

@@ -6,7 +6,7 @@
 #include "adopt.h"
 #include "config_value.h"
 #include "corosync_nodes.h"
-#include "doctor_gather.h"
+#include "inspect/doctor/doctor_gather.h"
 #include "nwfilter_xml.h"
 #include "source.h"
 #include "virsh.h"
@@ -86,7 +86,7 @@ static unsigned int tell_notes(const struct adopt *a, const struct import_machin
 	for (size_t i = 0; i < m->notes.n; i++) {
 		if (import_has_line(told, m->notes.line[i]))
 			continue;
-		if (a->ctl.verbose || !import_has_line(&m->unseen, m->notes.line[i]))
+		if (a->args.verbose || !import_has_line(&m->unseen, m->notes.line[i]))
 			import_tell(&(struct import_lines){ m->notes.line + i, 1 }, what);
 		else
 			hidden++;
@@ -113,7 +113,7 @@ static int choose_way(struct adopt *a)
 	int rc = state == NULL ? -EIO : 0;
 
 	if (state != NULL && strstr(state, "running") != NULL)
-		a->way = a->ctl.reboot ? ADOPT_REBOOT : ADOPT_LIVE;
+		a->way = a->args.reboot ? ADOPT_REBOOT : ADOPT_LIVE;
 	else if (state != NULL && strstr(state, "shut off") != NULL)
 		a->way = ADOPT_COLD;
 	else if (state != NULL)
@@ -164,7 +164,7 @@ int adopt_check_no_domain(struct adopt *a, const char *path)
 
 static int read_file(struct adopt *a)
 {
-	const char *path = a->ctl.n_more > 0 ? a->ctl.more[0] : a->files.conf;
+	const char *path = a->args.file != NULL ? a->args.file : a->files.conf;
 
 	if (adopt_check_no_domain(a, path) < 0)
 		return -EEXIST;
@@ -265,7 +265,7 @@ static int parse(struct adopt *a, struct config_doc *d)
 	d->text = NULL;
 	if (text == NULL)
 		return ADOPT_FAIL(a, -ENOMEM, "out of memory");
-	return config_doc_set(d, a->ctl.vm, a->ctl.n_more > 0 ? a->ctl.more[0] : a->files.conf,
+	return config_doc_set(d, a->ctl.vm, a->args.file != NULL ? a->args.file : a->files.conf,
 			      text, ERR(a));
 }
 
@@ -317,8 +317,8 @@ int adopt_plan(struct adopt *a)
 	a->way = ADOPT_FILE;
 	rc = adopt_xen_read(a);
 	if (rc == 0)
-		rc = a->ctl.n_more > 0 || access(a->files.conf, F_OK) == 0 ? read_file(a) :
-									     read_domain(a);
+		rc = a->args.file != NULL || access(a->files.conf, F_OK) == 0 ? read_file(a) :
+										read_domain(a);
 	if (rc < 0)
 		return rc;
 	a->new_nodes = lacks(&a->conf, "node");

@@ -12,13 +12,13 @@
 #include <unistd.h>
 
 #include "adopt.h"
+#include "arrival.h"
+#include "node/node_files.h"
 #include "cluster_tool.h"
 #include "host_fit.h"
-#include "node_remove.h"
-#include "private_file.h"
 #include "kept.h"
 #include "owner_lock.h"
-#include "arrival.h"
+#include "private_file.h"
 #include "qemu_clock.h"
 #include "qemu_files.h"
 #include "qemu_migration.h"
@@ -118,11 +118,9 @@ static int switch_from_xl(struct adopt *a)
 static void show_progress(void *ctx, uint64_t bytes)
 {
 	const struct adopt *a = ctx;
-	int percent = (int)min_u64(bytes * 100 / a->conf.cfg->memory_bytes, 99);
-	char bar[20];
+	const uint64_t all = a->conf.cfg->memory_bytes;
 
-	fprintf(stderr, "\r\033[K%s:  from libvirt %3d %% %s", a->ctl.vm, percent,
-		screen_bar(bar, sizeof(bar), percent, 16));
+	ctl_tell_copy("from libvirt:", a->ctl.vm, min_u64(bytes, all - 1), all);
 }
 
 /* libvirt sets its own values before each migration. */
@@ -161,7 +159,7 @@ static int receive(struct adopt *a, struct qemu_migration *m)
 	setbuffer(f, buffer, sizeof(buffer));
 	if (rc == 0)
 		rc = qemu_migration_read(m, f, ERR(a));
-	progress_end(&(struct progress){ .shown = m->progress != NULL });
+	ctl_end_progress();
 	(void)fclose(f); /* it was only read */
 	return rc;
 }
@@ -211,7 +209,7 @@ static int migrate(struct adopt *a, const struct qemu_files *files, bool runs)
 	struct qemu_migration m = { .ram = files->ram,
 				    .main_bytes = a->conf.cfg->memory_bytes,
 				    .vram_bytes = vm_config_vram_bytes(a->conf.cfg),
-				    .progress = screen_is(stderr) ? show_progress : NULL,
+				    .progress = show_progress,
 				    .ctx = a };
 	int rc = runs ? receive(a, &m) : tell_qemu(a, QMP("stop", ""), 0);
 	const struct qemu_tail tail = { .emulator = "libvirt", .stamp = qemu_clock_now() };
@@ -407,7 +405,6 @@ static int undo(struct adopt *a)
 	const struct vm_disk *tpm = vm_config_tpm(a->conf.cfg);
 	bool has_begun = a->way == ADOPT_XL ? arrival_waits(a->conf.cfg) :
 					      access(a->domain.saved, F_OK) == 0;
-	struct ctl remove = a->ctl;
 	int rc = has_begun ? run_agent(a, "stop") : 0;
 
 	if (rc == 0 && (has_begun || a->way == ADOPT_REBOOT))
@@ -419,8 +416,8 @@ static int undo(struct adopt *a)
 			vm_disk_path(tpm, 0)); /* the next attempt reports a copy that is stale */
 	if (rc == 0)
 		rc = adopt_former_release(a);
-	remove.quiet = true;
-	if (rc == 0 && access(a->files.conf, F_OK) == 0 && ctl_remove(&remove, ERR(a)) != CTL_DONE)
+	if (rc == 0 && access(a->files.conf, F_OK) == 0 &&
+	    vm_remove(&a->ctl, NULL, ERR(a)) != CTL_DONE)
 		rc = -EIO;
 	return rc == 0 && has_begun ? forget_score(a) : rc;
 }

@@ -16,9 +16,9 @@
 #include <unistd.h>
 
 #include "adopt.h"
-#include "config_quote.h"
 #include "arrival.h"
-#include "remote.h"
+#include "config_quote.h"
+#include "node/remote/remote.h"
 #include "xen_helper.h"
 #include "xen_orphan.h"
 #include "xen_twin.h"
@@ -91,9 +91,9 @@ static int write_conf(struct adopt *a, const char *xl)
 
 int adopt_xen_read(struct adopt *a)
 {
-	const bool given = a->ctl.n_more > 0;
+	const bool given = a->args.file != NULL;
 	char usual[PATH_MAX], xl[PATH_MAX];
-	const char *path = given ? a->ctl.more[0] : usual, *ending;
+	const char *path = given ? a->args.file : usual, *ending;
 	int owner;
 
 	snprintf(usual, sizeof(usual), XL_DIR "/%s.cfg", a->ctl.vm);
@@ -145,7 +145,7 @@ int adopt_xen_plan(struct adopt *a)
 		rc = find_domain(a, false);
 	if (rc < 0 || rc == DOMAIN_OF_REMUSD)
 		return rc < 0 ? rc : 0;
-	if (rc == DOMAIN_OF_XL && a->ctl.reboot)
+	if (rc == DOMAIN_OF_XL && a->args.reboot)
 		return refuse(a, "--reboot", "use 'xl shutdown -w', and adopt the domain then");
 	if (rc == DOMAIN_OF_XL && access(a->files.conf, F_OK) == 0)
 		return refuse(

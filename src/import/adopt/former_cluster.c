@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "remusctl.h"
+#include "command/command.h"
 #include "util.h"
 #include "virsh.h"
 
@@ -137,7 +137,7 @@ static int push_and_tell(const struct former *f, const char *lines, char *err, s
 	int rc = cib_push(f->cib, err, err_bytes);
 
 	EACH_ITEM(line, &f->cib->pool, rc == 0 ? lines : "", "\n")
-		printf("%s: %s\n", f->vm, line);
+		ctl_tell(NEWS_CHANGE, "%s: %s", f->vm, line);
 	return rc;
 }
 

@@ -14,14 +14,14 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "node/node_files.h"
 #include "cluster_tool.h"
+#include "command/guardian.h"
 #include "former_cluster.h"
-#include "guardian.h"
 #include "host_fit.h"
-#include "kept.h"
-#include "node_group.h"
-#include "node_remove.h"
 #include "import_domain.h"
+#include "kept.h"
+#include "node/node_group.h"
 #include "original.h"
 #include "private_file.h"
 #include "qemu_files.h"
@@ -37,6 +37,8 @@
 
 struct hand_back {
 	struct ctl ctl;
+	bool reboots;
+	struct removal_result *removal;
 	struct vm_config *cfg;
 	unsigned int node;
 	struct exported domain;
@@ -91,7 +93,7 @@ static int find_guest(struct hand_back *h)
 			ERR(h), -EREMOTE,
 			"the guest runs on %s: run the command there, or first 'remusctl move %s --to %s'",
 			primary->node.name, h->ctl.vm, g->self->node.name);
-	else if (h->runs && !h->ctl.reboot &&
+	else if (h->runs && !h->reboots &&
 		 (vm_config_tpm(h->cfg) != NULL || status_view(primary->status).guest_sleeps))
 		rc = set_err(
 			ERR(h), -ENOTSUP,
@@ -213,7 +215,7 @@ static int return_resource(struct hand_back *h)
 /* Autostart comes last: while the VM exists, a host that boots could start the guest twice. */
 static int remove_vm(struct hand_back *h)
 {
-	if (ctl_remove(&h->ctl, ERR(h)) != CTL_DONE)
+	if (vm_remove(&h->ctl, h->removal, ERR(h)) != CTL_DONE)
 		return -EIO;
 	restore_autostart(h);
 	return 0;
@@ -223,12 +225,14 @@ static int remove_vm(struct hand_back *h)
 
 static int preserve(struct hand_back *h)
 {
-	struct ctl off = h->ctl;
+	json_t *status = NULL;
 	uint64_t end_ms;
 	int rc;
 
-	off.off = off.quiet = true;
-	rc = ctl_protect(&off, ERR(h)) == CTL_DONE ? set_meta(h, "maintenance", "true") : -EIO;
+	rc = protection_switch_off(&h->ctl, &status, ERR(h)) == CTL_DONE ?
+		     set_meta(h, "maintenance", "true") :
+		     -EIO;
+	json_decref(status);
 	if (rc == 0)
 		rc = await_cluster(h);
 	if (rc == 0 && h->queue >= 0 && flock(h->queue, LOCK_EX) < 0)
@@ -354,7 +358,7 @@ static void settle_interrupted(void *ctx)
 	struct hand_back *h = ctx;
 
 	if (settle(h, "interrupted") < 0)
-		ctl_print_error(h->ctl.vm, h->err);
+		ctl_warn("%s: %s", h->ctl.vm, h->err);
 }
 
 static int hand_back_live(struct hand_back *h)
@@ -378,13 +382,26 @@ static int hand_back_live(struct hand_back *h)
 
 /* ---- a boot ---- */
 
+static int ask_for_shutdown(struct hand_back *h, int wait_ms)
+{
+	struct ctl patient = h->ctl;
+	json_t *reply = NULL;
+	enum ctl_exit x;
+
+	patient.timeout_ms = wait_ms;
+	ctl_tell(NEWS_ASIDE, "%s: waiting for the guest to power down", patient.vm);
+	x = ctl_request(&patient, json_pack("{s:s}", "cmd", "shutdown"), &reply, ERR(h));
+	json_decref(reply);
+	return x == CTL_DONE ? 0 : -EIO;
+}
+
 static int shut_down(struct hand_back *h)
 {
 	const int wait_ms = ctl_long_timeout_ms(&h->ctl);
 	int rc;
 
 	if (h->clone[0] == '\0')
-		return ctl_shutdown(&h->ctl, ERR(h)) == CTL_DONE ? 0 : -EIO;
+		return ask_for_shutdown(h, wait_ms);
 	rc = set_meta(h, "target-role", "Stopped");
 	/* Whoever gives up here leaves the guest off, so --timeout can only lengthen the wait. */
 	return rc < 0 ? rc :
@@ -430,18 +447,18 @@ static int hand_back(struct hand_back *h)
 		rc = find_original(h);
 	if (rc < 0)
 		return rc;
-	export_print_notes(&h->ctl, h->cfg, h->domain.notes, h->original != NULL);
-	rc = h->runs && !h->ctl.reboot ? hand_back_live(h) : hand_back_cold(h);
+	export_tell_notes(&h->ctl, h->cfg, h->domain.notes, h->original != NULL);
+	rc = h->runs && !h->reboots ? hand_back_live(h) : hand_back_cold(h);
 	(void)unlink(h->xml); /* it is in /run */
-	if (rc == 0)
-		printf("%s: export: done: libvirt %s the domain on this node\n", h->ctl.vm,
-		       h->runs ? "runs" : "has");
 	return rc;
 }
 
-enum ctl_exit ctl_hand_back(const struct ctl *ctl, char *err, size_t err_bytes)
+enum ctl_exit vm_hand_back(const struct ctl *ctl, bool reboot, struct hand_back_result *result,
+			   char *err, size_t err_bytes)
 {
-	struct hand_back h = { .ctl = *ctl, .queue = -1 };
+	struct hand_back h = {
+		.ctl = *ctl, .reboots = reboot, .removal = &result->removal, .queue = -1
+	};
 	char path[PATH_MAX];
 	struct cluster cluster;
 	int rc;
@@ -453,6 +470,7 @@ enum ctl_exit ctl_hand_back(const struct ctl *ctl, char *err, size_t err_bytes)
 	h.clone = cib_clone_of(&cluster.cib, cluster.resource);
 	rc = rc < 0 ? rc : hand_back(&h);
 	snprintf(err, err_bytes, "%s", h.err);
+	result->runs = h.runs;
 	if (h.queue >= 0)
 		close(h.queue);
 	cluster_close(&cluster);

@@ -3,15 +3,14 @@
 #ifndef REMUS_HAND_BACK_H
 #define REMUS_HAND_BACK_H
 
+#include "command/command.h"
 #include "export.h"
-#include "remusctl.h"
+#include "import_commands.h"
 
-enum ctl_exit ctl_hand_back(const struct ctl *ctl, char *err, size_t err_bytes);
-
-/* The checks and the TPM of a plain export, for a VM that is stopped (remusctl_export.c). */
+/* The checks and the TPM of a plain export, for a VM that is stopped (export_stopped.c). */
 enum ctl_exit export_prepare(const struct ctl *ctl, const struct vm_config *c,
 			     const struct exported *e, char *err, size_t err_bytes);
-void export_print_notes(const struct ctl *ctl, const struct vm_config *c, char *notes,
-			bool is_original);
+void export_tell_notes(const struct ctl *ctl, const struct vm_config *c, char *notes,
+		       bool is_original);
 
 #endif

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "config_doc.h"
 #include "export.h"
 #include "import_domain.h"
+#include "node/config_doc.h"
 #include "source.h"
 #include "util.h"
 

@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "command/command.h"
 #include "config_quote.h"
 #include "config_value.h"
 #include "machine.h"
 #include "qemu_args.h"
-#include "remusctl.h"
 #include "util.h"
 
 /* ---- text that reads the same again ---- */

@@ -7,7 +7,7 @@
 /* after those four */
 #include <cmocka.h>
 
-#include "capacity.h"
+#include "inspect/doctor/capacity.h"
 #include "util.h"
 
 #define ALL 0

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "config_doc.h"
+#include "node/config_doc.h"
 #include "util.h"
 
 #define ROUNDS 2000

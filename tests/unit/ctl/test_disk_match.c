@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#include "disk_match.h"
+#include "archive/disk_match.h"
 
 #define IS(want, ...) assert_int_equal(disk_match(&(struct match_facts){ __VA_ARGS__ }), want)
 

@@ -9,7 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "doctor_judge.h"
+#include "inspect/doctor/doctor_judge.h"
 
 #define GIB (UINT64_C(1) << 30)
 

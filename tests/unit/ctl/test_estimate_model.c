@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 
-#include "estimate_model.h"
+#include "inspect/doctor/estimate_model.h"
 
 /* 800 Mbit/s of changes. */
 static const struct estimate_load busy = {

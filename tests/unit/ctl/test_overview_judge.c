@@ -8,7 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "overview.h"
+#include "inspect/overview/overview.h"
 
 #define NOW 1800000000
 

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "schedule.h"
+#include "archive/schedule/schedule.h"
 
 #define HOUR ((time_t)3600)
 #define NEW_YEAR 1798758000 /* 2027-01-01 00:00 in central Europe */
