@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <strings.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -16,6 +15,7 @@
 #include "cluster_guard.h"
 #include "guard_veto.h"
 #include "guard_watch.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 
 #define LOOK_MS 250
@@ -37,16 +37,9 @@ struct run {
 /* Its output; "" if it fails. */
 static const char *ask(struct run *r, const char *const *argv)
 {
-	char text[2048];
-	int rc = child_run(&(struct child_run){ .argv = argv,
-						.in = CHILD_NULL,
-						.out = CHILD_CAPTURE,
-						.err = CHILD_NULL,
-						.text = text,
-						.text_bytes = sizeof(text),
-						.timeout_ms = TOOL_MS });
+	const char *text = cib_ask(&r->cib, argv, TOOL_MS);
 
-	return rc == 0 ? pool_trim(&r->cib.pool, text) : "";
+	return text != NULL ? pool_trim(&r->cib.pool, text) : "";
 }
 
 /* cmap_keys(7) of corosync 3.  A node's id in the CIB is corosync's. */
@@ -135,23 +128,15 @@ static void make_way_for_backup(struct run *r, const char *vm, unsigned int time
 	if (resource == NULL || cib_first(&r->cib, follows, resource) == NULL)
 		return;
 	EACH_ITEM(node, &r->cib.pool, cib_texts(&r->cib, lost, resource), BLANKS) {
-		char text[512] = "";
-		int status = child_run(
-			&(struct child_run){ .argv = ARGS("crm_resource", "--refresh", "--resource",
-							  resource, "--node", node),
-					     .in = CHILD_NULL,
-					     .out = CHILD_CAPTURE,
-					     .err = CHILD_CAPTURE,
-					     .text = text,
-					     .text_bytes = sizeof(text),
-					     .timeout_ms = timeout_ms });
+		char why[640];
 
-		if (status == 0)
+		if (cluster_do_in(NULL, PCMK_REFRESH(resource, node), timeout_ms, why,
+				  sizeof(why)) == 0)
 			SAY("%s needs a backup, which does not wait for the fencing of %s", vm,
 			    node);
 		else
-			SAY("%s gets no backup yet: cannot refresh %s on %s (status %d): %s", vm,
-			    resource, node, status, pool_trim(&r->cib.pool, text));
+			SAY("%s gets no backup yet: cannot refresh %s on %s: %s", vm, resource,
+			    node, why);
 	}
 }
 
@@ -177,17 +162,12 @@ static void replan_later(struct run *r)
 {
 	const char *value =
 		pool_format(&r->cib.pool, "%s %s", r->o->plug, pool_date(&r->cib.pool, time(NULL)));
-	int status = child_run(&(struct child_run){
-		.argv = ARGS("attrd_updater", "--name", GUARD_ATTRIBUTE, "--update", value,
-			     "--delay", pool_format(&r->cib.pool, "%u", GUARD_REPLAN_MS / 1000)),
-		.in = CHILD_NULL,
-		.out = CHILD_NULL,
-		.err = CHILD_NULL,
-		.timeout_ms = TOOL_MS });
+	const char *delay_s = pool_format(&r->cib.pool, "%u", GUARD_REPLAN_MS / 1000);
 
-	if (status != 0)
-		SAY("attrd_updater has failed (status %d): if the cluster stays idle, run 'pcs resource cleanup'",
-		    status);
+	if (cib_ask(&r->cib, PCMK_UPDATE_ATTRIBUTE(GUARD_ATTRIBUTE, value, delay_s), TOOL_MS) ==
+	    NULL)
+		SAY("cannot set %s: if the cluster stays idle, run 'pcs resource cleanup'",
+		    GUARD_ATTRIBUTE);
 }
 
 static bool vetoes(struct run *r, struct guard_watch *w)
@@ -253,7 +233,7 @@ static bool lets_pass(struct run *r)
 	int status;
 
 	if (!is_one_of(self, cib_nodes(&r->cib)))
-		self = ask(r, ARGS("crm_node", "--name"));
+		self = ask(r, PCMK_NODE_NAME);
 	/* There is no race, and with sbd a timer would declare the node fenced while it waits here
 	 * (check_watchdog_fencing_and_wait()). */
 	if (strcasecmp(self, r->o->plug) == 0)
@@ -357,14 +337,10 @@ static void monitor(struct run *r)
 static bool renews_levels(struct run *r)
 {
 	const char *before = guard_levels_text(&r->cib, r->o->plug);
-	bool lacks_device = !guard_may_succeed(&r->cib, r->o->plug);
 	const char *changes = guard_follow(&r->cib, true);
 
 	if (same(before, guard_levels_text(&r->cib, r->o->plug)))
 		return false;
-	/* A guard of version 0.4.0 may be starting in the same level, and must see it too. */
-	if (lacks_device)
-		(void)poll(NULL, 0, PAUSE_MS);
 	if (!push_levels(r, changes))
 		return false;
 	SAY("the fence devices of %s have changed: the next attempt uses them", r->o->plug);

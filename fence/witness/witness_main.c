@@ -37,13 +37,13 @@
 #define LEAVE_MS 3000
 #define CONFIG_DEFAULT REMUS_CONFDIR "/witness.conf"
 
-enum task { RUN, CHECK_CONFIG, INIT, ADD_VM, NODE, JOIN, PRINT_KEY };
+enum task { RUN, CHECK_CONFIG, NODE, JOIN, PRINT_KEY };
 
 struct options {
 	enum task task;
 	bool foreground;
 	int verbosity;
-	const char *config, *key_file, *vm;
+	const char *config, *key_file;
 };
 
 /* Everything that runs. */
@@ -66,7 +66,7 @@ struct daemon {
 static void usage(FILE *to)
 {
 	fputs("usage: remus-witness [-f] [-v] [-c FILE] [-k KEYFILE]\n"
-	      "       remus-witness [-c FILE] --check-config | --init | --add-vm VM\n"
+	      "       remus-witness [-c FILE] --check-config\n"
 	      "       remus-witness --join | --print-key | [-f] --node\n"
 	      "  -f, --foreground    stay in the foreground, log to stderr\n"
 	      "  -v, --verbose       log more; twice: everything\n"
@@ -76,8 +76,6 @@ static void usage(FILE *to)
 	      "      --join          set this machine up with the key on stdin, and start\n"
 	      "      --print-key     on a node: print that key\n"
 	      "      --node          start this node's own witness, unless it runs\n"
-	      "      --init          for nodes of early 0.3.0: create the state\n"
-	      "      --add-vm VM     likewise: create the register of a new VM\n"
 	      "  -V, --version\n"
 	      "See remus-witness(8).\n",
 	      to);
@@ -92,8 +90,6 @@ static int parse(int argc, char **argv, struct options *o)
 		{ "config", required_argument, NULL, 'c' },
 		{ "key", required_argument, NULL, 'k' },
 		{ "check-config", no_argument, NULL, 'C' },
-		{ "init", no_argument, NULL, 'I' },
-		{ "add-vm", required_argument, NULL, 'A' },
 		{ "node", no_argument, NULL, 'N' },
 		{ "join", no_argument, NULL, 'J' },
 		{ "print-key", no_argument, NULL, 'P' },
@@ -110,8 +106,6 @@ static int parse(int argc, char **argv, struct options *o)
 		case 'c': o->config = optarg; break;
 		case 'k': o->key_file = optarg; break;
 		case 'C': o->task = CHECK_CONFIG; break;
-		case 'I': o->task = INIT; break;
-		case 'A': o->task = ADD_VM; o->vm = optarg; break;
 		case 'N': o->task = NODE; break;
 		case 'J': o->task = JOIN; break;
 		case 'P': o->task = PRINT_KEY; break;
@@ -439,10 +433,6 @@ static int perform(const struct options *o, struct witness_config *c,
 	case CHECK_CONFIG:
 		puts("ok");
 		return 0;
-	case INIT:
-		return store_init(c, err, err_bytes);
-	case ADD_VM:
-		return store_add(c, o->vm, err, err_bytes);
 	case PRINT_KEY:
 		return setup_print_key(o->key_file, err, err_bytes);
 	case NODE:

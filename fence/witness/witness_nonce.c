@@ -4,6 +4,7 @@
  * through it by hash.  The hash is bytes of the nonce: only who has the key
  * gets this far, and he chose them at random.
  */
+#include "hex.h"
 #include "witness_nonce.h"
 
 #include <errno.h>
@@ -46,18 +47,6 @@ static unsigned int bucket_of(const uint8_t *nonce)
 	return ((unsigned int)nonce[0] << 8 | nonce[1]) % BUCKETS;
 }
 
-static uint8_t digit(char ch)
-{
-	return (uint8_t)(ch <= '9' ? ch - '0' : ch - 'a' + 10);
-}
-
-static void from_hex(uint8_t *out, const char *hex)
-{
-	for (int i = 0; i < WITNESS_NONCE_HEX / 2; i++)
-		out[i] = (uint8_t)(digit(hex[2 * i]) << 4 |
-				   digit(hex[2 * i + 1]));
-}
-
 static void drop_first(struct nonces *n)
 {
 	struct entry *e = &n->ring[n->first];
@@ -78,7 +67,7 @@ int nonces_add(struct nonces *n, const char *hex, uint64_t now_ms,
 
 	while (n->count > 0 && n->ring[n->first].until_ms < now_ms)
 		drop_first(n);
-	from_hex(nonce, hex);
+	(void)hex_decode(nonce, sizeof(nonce), hex); /* witness_auth.c has checked the digits */
 	bucket = bucket_of(nonce);
 	for (uint16_t i = n->head[bucket]; i != NONE; i = n->ring[i].next) {
 		if (memcmp(n->ring[i].nonce, nonce, sizeof(nonce)) == 0)

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "config_value.h"
+#include "hex.h"
 #include "json_file.h"
 #include "twin_file.h"
 #include "util.h"
@@ -297,8 +298,7 @@ int store_each_noted(const struct store *s, store_noted_fn *fn, void *ctx, char 
 
 /* ---- identity ---- */
 
-static int new_identity(struct store *s, const struct witness_config *c, unsigned int founded_vms,
-			char *err, size_t err_bytes);
+static int new_identity(struct store *s, const struct witness_config *c, char *err, size_t err_bytes);
 
 static void read_birth(struct store *s, const char *path)
 {
@@ -319,7 +319,7 @@ static int read_identity(struct store *s, const struct witness_config *c,
 
 	rc = path_of(path, s->dir, "identity", "");
 	if (rc == 0 && access(path, F_OK) < 0 && errno == ENOENT)
-		rc = new_identity(s, c, 0, err, err_bytes);
+		rc = new_identity(s, c, err, err_bytes);
 	if (rc == 0)
 		rc = read_json(path, &o, err, err_bytes);
 	if (rc < 0)
@@ -392,48 +392,6 @@ void store_close(struct store *s)
 
 /* ---- making it ---- */
 
-/* A file that an --init left that did not come to its end is empty, whatever
- * its id; any other one may hold a promise. */
-static int check_unused(const char *path, char *err, size_t err_bytes)
-{
-	struct ballot promised, accepted;
-	json_t *o = NULL;
-	bool empty;
-
-	if (access(path, F_OK) < 0 && errno == ENOENT)
-		return 0;
-	if (read_json(path, &o, err, err_bytes) < 0)
-		return -EEXIST;
-	empty = member_ballot(o, "promised", &promised, NULL, 0) == 0 &&
-		member_ballot(o, "accepted", &accepted, NULL, 0) == 0 &&
-		promised.n == 0 && accepted.n == 0;
-	json_decref(o);
-	if (!empty)
-		return set_err(err, err_bytes, -EEXIST,
-			       "%s: holds a promise already", path);
-	return 0;
-}
-
-static int make_register(struct store *s, const char *vm, char *err,
-			 size_t err_bytes)
-{
-	struct ticket_acceptor a = { 0 };
-	char path[PATH_MAX];
-	int rc = path_of(path, s->dir, vm, ".register");
-
-	if (rc < 0)
-		return set_err(err, err_bytes, rc, "%s: the path is too long",
-			       s->dir);
-	rc = check_unused(path, err, err_bytes);
-	if (rc == 0)
-		rc = new_id(&a, TICKET_FOUNDER, err, err_bytes);
-	if (rc == 0)
-		rc = store_save(s, vm, &a, err, err_bytes);
-	if (rc == 0)
-		hand_over(s->dir, path);
-	return rc;
-}
-
 static int write_identity(const struct store *s, const struct witness_config *c,
 			  char *err, size_t err_bytes)
 {
@@ -451,59 +409,12 @@ static int write_identity(const struct store *s, const struct witness_config *c,
 	return rc;
 }
 
-static int new_identity(struct store *s, const struct witness_config *c, unsigned int founded_vms,
-			char *err, size_t err_bytes)
+static int new_identity(struct store *s, const struct witness_config *c, char *err, size_t err_bytes)
 {
-	char path[PATH_MAX];
 	uint8_t id[16];
-	int rc = path_of(path, s->dir, "identity", "");
 
-	if (rc == 0 && access(path, F_OK) == 0)
-		return set_err(err, err_bytes, -EEXIST,
-			       "%s: already exists; --init is only for a new witness", path);
 	if (draw(id, sizeof(id), err, err_bytes) < 0)
 		return -EIO;
-	for (size_t i = 0; i < sizeof(id); i++)
-		snprintf(s->id + 2 * i, 3, "%02x", id[i]);
-	for (unsigned int i = 0; i < founded_vms && rc == 0; i++)
-		rc = make_register(s, c->vm[i].name, err, err_bytes);
-	return rc < 0 ? rc : write_identity(s, c, err, err_bytes);
-}
-
-int store_init(const struct witness_config *c, char *err, size_t err_bytes)
-{
-	struct store s = { .dir = c->state_dir, .lock_fd = -1 };
-	int rc;
-
-	rc = take_lock(&s, err, err_bytes);
-	if (rc == 0)
-		rc = new_identity(&s, c, c->vms, err, err_bytes);
-	store_close(&s);
-	return rc;
-}
-
-int store_add(const struct witness_config *c, const char *vm, char *err,
-	      size_t err_bytes)
-{
-	char path[PATH_MAX];
-	bool known = false;
-	struct store s;
-	int rc;
-
-	for (unsigned int i = 0; i < c->vms; i++)
-		known |= strcmp(c->vm[i].name, vm) == 0;
-	if (!known)
-		return set_err(err, err_bytes, -ENOENT,
-			       "%s: has no vm '%s'", c->path, vm);
-	rc = store_open(&s, c, err, err_bytes);
-	if (rc < 0)
-		return rc;
-	rc = path_of(path, s.dir, vm, ".register");
-	if (rc == 0 && access(path, F_OK) == 0)
-		rc = set_err(err, err_bytes, -EEXIST, "%s: already exists",
-			     path);
-	if (rc == 0)
-		rc = make_register(&s, vm, err, err_bytes);
-	store_close(&s);
-	return rc;
+	hex_encode(s->id, id, sizeof(id));
+	return write_identity(s, c, err, err_bytes);
 }

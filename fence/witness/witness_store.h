@@ -22,13 +22,6 @@ struct store {
 	int lock_fd;
 };
 
-/* The state of a new witness: registers first, the identity last, so that a
- * directory with an identity is whole.  -EEXIST when there is one already, or a
- * register that is not empty. */
-int store_init(const struct witness_config *c, char *err, size_t err_bytes);
-/* One more empty register.  -EEXIST. */
-int store_add(const struct witness_config *c, const char *vm, char *err,
-	      size_t err_bytes);
 
 /* Take the lock and read the identity, or make one.  -EADDRINUSE: another one runs. */
 int store_open(struct store *s, const struct witness_config *c, char *err,

@@ -18,7 +18,6 @@
 
 #define HEAD "# Mail addresses and webhooks, one in each line: see alert in remusctl(8).\n"
 #define BLANKS " \t"
-#define BOM "\xef\xbb\xbf"
 #define FILE_BYTES_MAX (1 << 20)
 #define FORMAT_MARK "#format="
 
@@ -179,7 +178,6 @@ static char *content_of(char *line)
 {
 	char *end;
 
-	line += strncmp(line, BOM, strlen(BOM)) == 0 ? strlen(BOM) : 0;
 	line += strspn(line, BLANKS);
 	end = *line == '#' ? line : line + strcspn(line, BLANKS);
 	if (strchr("#", end[strspn(end, BLANKS)]) != NULL)
@@ -187,28 +185,20 @@ static char *content_of(char *line)
 	return line;
 }
 
-static int add_line(struct recipients *r, char *line, size_t bytes, char *why, size_t why_bytes)
-{
-	const char *to;
-
-	if (strlen(line) != bytes)
-		return set_err(why, why_bytes, -EINVAL,
-			       "the line has a NUL byte: save the file as plain text, in UTF-8");
-	to = content_of(line);
-	return *to == '\0' ? 0 : recipients_add(r, to, why, why_bytes);
-}
-
 /* *text is to be freed in any case. */
-static int read_text(const char *path, char **text, size_t *bytes, char *why, size_t why_bytes)
+static int read_text(const char *path, char **text, size_t *bytes, char *err, size_t err_bytes)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 	int rc = fd < 0 ? -errno : read_to_end(fd, FILE_BYTES_MAX, text, bytes);
+	unsigned int line;
+	char why[128];
 
 	if (fd >= 0)
 		close(fd);
 	if (rc < 0)
-		return set_err(why, why_bytes, rc, "%s", strerror(-rc));
-	return config_text_decode(text, bytes, why, why_bytes);
+		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
+	rc = config_text_decode(text, bytes, &line, why, sizeof(why));
+	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s:%u: %s", path, line, why);
 }
 
 int recipients_read(struct recipients *out, const char *config_dir, char *err, size_t err_bytes)
@@ -219,16 +209,21 @@ int recipients_read(struct recipients *out, const char *config_dir, char *err, s
 
 	out->n = 0;
 	snprintf(path, sizeof(path), "%s/alerts", config_dir);
-	rc = read_text(path, &text, &bytes, why, sizeof(why));
-	if (rc < 0) {
+	rc = read_text(path, &text, &bytes, err, err_bytes);
+	if (rc == -EILSEQ) { /* the other lines still get their alerts */
+		rc = -EINVAL;
+	} else if (rc < 0) {
 		free(text);
-		return set_err(err, err_bytes, rc, "%s: %s", path, why);
+		return rc;
 	}
 	at = text;
 	for (unsigned int number = 1;
-	     (line = config_text_line(&at, text + bytes, &line_bytes)) != NULL; number++)
-		if (add_line(out, line, line_bytes, why, sizeof(why)) < 0 && rc == 0)
+	     (line = config_text_line(&at, text + bytes, &line_bytes)) != NULL; number++) {
+		const char *to = strlen(line) == line_bytes ? content_of(line) : "";
+
+		if (*to != '\0' && recipients_add(out, to, why, sizeof(why)) < 0 && rc == 0)
 			rc = set_err(err, err_bytes, -EINVAL, "%s:%u: %s", path, number, why);
+	}
 	free(text);
 	return rc;
 }

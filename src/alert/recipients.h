@@ -30,8 +30,7 @@ enum webhook_format {
 	WEBHOOK_NTFY,
 };
 
-/* The one that a final "#format=NAME" asks for, or else that of the URL's host.  A fragment is not sent,
- * so 0.4.0 can use such a URL too. */
+/* The one that a final "#format=NAME" asks for, or else that of the URL's host. */
 enum webhook_format webhook_format(const char *url);
 /* Does the URL's query have it? */
 bool webhook_has_parameter(const char *url, const char *name);

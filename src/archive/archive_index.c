@@ -208,7 +208,7 @@ int archive_config(struct vm_config **out, const char *dir, const char *vm, char
 
 	*out = nullptr;
 	snprintf(name, sizeof(name), "%s.conf", vm);
-	rc = config_doc_read(&text, archive_path(path, dir, name), err, err_bytes);
+	rc = config_doc_read_archived(&text, archive_path(path, dir, name), err, err_bytes);
 	if (rc == 0)
 		rc = config_doc_load(out, vm, path, text, false, err, err_bytes);
 	free(text);

@@ -18,7 +18,6 @@
 #include "store_control.h"
 #include "unix_connect.h"
 #include "util.h"
-#include "verify_json.h"
 #include "vm_config.h"
 
 #define ANSWER_BYTES (STORE_ANSWER_MAX + 1)

@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "command/command.h"
 #include "node/node_files.h"
 #include "store_process.h"
 #include "util.h"

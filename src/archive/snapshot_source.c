@@ -7,7 +7,6 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <stdlib.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "archive/restore/restore.h"
@@ -138,17 +137,15 @@ static enum ctl_exit find_moment(struct source *s, char *err, size_t err_bytes)
 /* ---- the store ---- */
 
 /* 1: the guest has written meanwhile.  The store sends nothing unasked but its last error. */
-static int ask(int store, const struct source *s, const char *request, const int *files,
-	       unsigned int n_files, struct quiesce *q, char *err, size_t err_bytes)
+static int ask(int store, const char *request, const int *files, unsigned int n_files, char *err,
+	       size_t err_bytes)
 {
 	char text[1024], *answer = NULL;
 	struct line_buffer b = LINE_BUFFER_OF(text);
 
-	if (unix_send(store, request, strlen(request), MSG_NOSIGNAL, files, n_files) > 0)
-		while (line_buffer_await(&b, store, UINT64_MAX, &answer) == 0 &&
-		       strcmp(answer, "begun") == 0)
-			if (quiesce_end(s->ctl, q, CTL_DONE, err, err_bytes) != CTL_DONE)
-				return -EIO;
+	if (unix_send(store, request, strlen(request), MSG_NOSIGNAL, files, n_files) <= 0 ||
+	    line_buffer_await(&b, store, UINT64_MAX, &answer) != 0)
+		answer = NULL;
 	if (answer != NULL && strncmp(answer, "ok", 2) == 0)
 		return strcmp(answer, "ok written=yes") == 0;
 	return set_err(err, err_bytes, -EIO, "%s",
@@ -156,8 +153,8 @@ static int ask(int store, const struct source *s, const char *request, const int
 									     STORE_GONE);
 }
 
-static int ask_for_disks(struct source *s, const char *verb, const int *files, struct quiesce *q,
-			 char *err, size_t err_bytes)
+static int ask_for_disks(struct source *s, const char *verb, const int *files, char *err,
+			 size_t err_bytes)
 {
 	char line[VM_DISKS_MAX * 16 + 64];
 	size_t n = (size_t)snprintf(line, sizeof(line), "%s", verb);
@@ -166,11 +163,11 @@ static int ask_for_disks(struct source *s, const char *verb, const int *files, s
 		n += (size_t)snprintf(line + n, sizeof(line) - n, " disk%d",
 				      s->v->of[i].disk->number);
 	snprintf(line + n, sizeof(line) - n, "\n");
-	return ask(s->store, s, line, files, s->v->n, q, err, err_bytes);
+	return ask(s->store, line, files, s->v->n, err, err_bytes);
 }
 
 /* Only the store keeps the files, so their space comes back when it lets go. */
-static int borrow(struct source *s, struct quiesce *q, char *err, size_t err_bytes)
+static int borrow(struct source *s, char *err, size_t err_bytes)
 {
 	int files[VM_DISKS_MAX], rc = 0;
 	unsigned int n = 0;
@@ -191,7 +188,7 @@ static int borrow(struct source *s, struct quiesce *q, char *err, size_t err_byt
 	/* This command gives up first, and names the cause. */
 	snprintf(verb, sizeof(verb), "lend %u", job_stall_s(s->args->stall_s) + 2);
 	if (rc == 0)
-		rc = ask_for_disks(s, verb, files, q, err, err_bytes);
+		rc = ask_for_disks(s, verb, files, err, err_bytes);
 	while (n > 0)
 		close(files[--n]);
 	return rc;
@@ -208,7 +205,7 @@ static enum ctl_exit take_from_store(struct source *s, char *err, size_t err_byt
 		s->current = true;
 	}
 	job_waits_for(JOB_DISKS);
-	if (x == CTL_DONE && borrow(s, &q, err, err_bytes) < 0)
+	if (x == CTL_DONE && borrow(s, err, err_bytes) < 0)
 		x = CTL_REFUSED;
 	job_waits_for(JOB_OTHER);
 	return quiesce_end(s->ctl, &q, x, err, err_bytes);
@@ -296,7 +293,7 @@ static int confirm(struct source *s, char *err, size_t err_bytes)
 {
 	switch (s->kind) {
 	case SOURCE_LENT:
-		return ask(s->store, s, "end\n", NULL, 0, NULL, err, err_bytes);
+		return ask(s->store, "end\n", NULL, 0, err, err_bytes);
 	case SOURCE_AT_REST:
 		return source_check_still_at_rest(s, err, err_bytes);
 	case SOURCE_REMOTE:
@@ -347,7 +344,7 @@ static int tell_passed(struct source *s, uint64_t at, char *err, size_t err_byte
 
 	snprintf(line, sizeof(line), "passed disk%d %" PRIu64 "\n", s->reading->disk->number, at);
 	job_waits_for(JOB_DISKS);
-	rc = ask(s->store, s, line, NULL, 0, NULL, err, err_bytes);
+	rc = ask(s->store, line, NULL, 0, err, err_bytes);
 	if (rc < 0)
 		s->reading = NULL; /* the loan has ended */
 	return rc;
@@ -398,7 +395,7 @@ static int connect_held(struct source *s, char *err, size_t err_bytes)
 	if (fd < 0 || s->hold < 0)
 		rc = set_err(err, err_bytes, -EIO, STORE_GONE);
 	else
-		rc = ask(s->hold, s, "hold\n", &fd, 1, NULL, err, err_bytes);
+		rc = ask(s->hold, "hold\n", &fd, 1, err, err_bytes);
 	if (rc < 0 && fd >= 0)
 		close(fd);
 	return rc < 0 ? rc : fd;

@@ -3,10 +3,8 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "change.h"
-#include "child_run.h"
 #include "config_value.h"
 #include "disk_numbers.h"
 #include "new_disks.h"

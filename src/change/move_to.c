@@ -15,6 +15,7 @@
 #include "command/guardian.h"
 #include "config_value.h"
 #include "node/remote/remote.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 
 #define LIFETIME_S 600
@@ -54,9 +55,7 @@ static int put_constraint(struct move *m, bool promoted, const char *until)
 		 id, m->clone, id,
 		 promoted ? "role='Promoted' score='INFINITY'" : "score='-INFINITY'", other, id,
 		 promoted ? "eq" : "ne", m->to, id, until);
-	return cluster_do(ARGS("cibadmin", "--modify", "--allow-create", "--scope", "constraints",
-			       "--xml-text", xml),
-			  m->err, m->err_bytes);
+	return cluster_do(PCMK_MODIFY_OR_CREATE("constraints", xml), m->err, m->err_bytes);
 }
 
 static int renew_constraints(struct move *m)
@@ -82,8 +81,7 @@ static int remove_constraints(const struct move *m, char *err, size_t err_bytes)
 
 	snprintf(path, sizeof(path), "//rsc_location[@id='" ID ".0' or @id='" ID ".1']", m->ctl.vm,
 		 m->ctl.vm);
-	return cluster_do(ARGS("cibadmin", "--delete-all", "--force", "--xpath", path), err,
-			  err_bytes);
+	return cluster_do(PCMK_DELETE_ALL(path), err, err_bytes);
 }
 
 static void clean_up(void *ctx)

@@ -13,11 +13,11 @@
 
 #include <errno.h>
 
-#include "archive/archive.h"
 #include "archive/last_inquiry.h"
 #include "archive/schedule/schedule.h"
 #include "change.h"
 #include "node_remove.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 #include "witness_calls.h"
 #include "witness_cluster.h"
@@ -291,9 +291,7 @@ static int drop_empty_property_set(struct cluster *c, char *err, size_t err_byte
 {
 	if (cluster_find(c, DOC_CIB, PROPERTY_SET, NULL) == NULL)
 		return 0;
-	return cluster_do(ARGS("cibadmin", "--delete-all", "--force", "--xpath",
-			       (PROPERTY_SET "[not(*)]")),
-			  err, err_bytes);
+	return cluster_do(PCMK_DELETE_ALL(PROPERTY_SET "[not(*)]"), err, err_bytes);
 }
 
 static int remove_from_cluster(struct removal *r, char *err, size_t err_bytes)

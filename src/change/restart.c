@@ -17,6 +17,7 @@
 #include "command/guardian.h"
 #include "new_disks.h"
 #include "node/config_plan.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 
 #define LIFETIME_S 180
@@ -78,16 +79,14 @@ static int put_order(struct restart *r)
 		date_text(r, now + LIFETIME_S), r->order);
 
 	r->renew_at = now + RENEW_S;
-	return cluster_do(ARGS("cibadmin", "--modify", "--scope", "resources", "--xml-text", xml),
-			  r->err, r->err_bytes);
+	return cluster_do(PCMK_MODIFY("resources", xml), r->err, r->err_bytes);
 }
 
 static int delete_order(struct restart *r, const char *id, char *err, size_t err_bytes)
 {
 	const char *path = pool_format(&r->cluster.cib.pool, "//meta_attributes[@id='%s']", id);
 
-	return cluster_do(ARGS("cibadmin", "--delete-all", "--force", "--xpath", path), err,
-			  err_bytes);
+	return cluster_do(PCMK_DELETE_ALL(path), err, err_bytes);
 }
 
 /* The boot follows in any case, at the latest when the order has expired. */

@@ -6,6 +6,7 @@
 
 #include "cluster_guard.h"
 #include "cluster_types.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 
 static void print_changes(const struct ctl *ctl, struct cib *c, const char *changes)
@@ -165,9 +166,8 @@ static int remove_guard(const struct ctl *ctl, struct cib *c, char *err, size_t 
 
 	EACH_ITEM(node, &c->pool, nodes, BLANKS)
 		if (rc == 0 && has_attribute && !ctl->dry_run)
-			rc = cluster_do(ARGS("attrd_updater", "--delete", "--node", node, "--name",
-					     GUARD_ATTRIBUTE),
-					err, err_bytes);
+			rc = cluster_do(PCMK_DELETE_ATTRIBUTE_ON(node, GUARD_ATTRIBUTE), err,
+					err_bytes);
 	return rc;
 }
 

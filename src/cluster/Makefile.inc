@@ -107,6 +107,4 @@ src_cluster_libcluster_a_SOURCES = \
 	src/cluster/admin/cluster_tool.h \
 	src/cluster/admin/cluster_view.c \
 	src/cluster/admin/cluster_view.h \
-	src/cluster/admin/question.c \
-	src/cluster/admin/question.h \
 	src/cluster/admin/view_marker.h

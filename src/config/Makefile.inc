@@ -11,6 +11,7 @@ src_libremus_a_SOURCES += \
 	src/config/cluster_key.h \
 	src/config/vnc_password.c \
 	src/config/vnc_password.h \
+	src/config/pacemaker_tools.h \
 	src/config/witness_list.c \
 	src/config/witness_list.h \
 	src/config/guest_vifs.h \

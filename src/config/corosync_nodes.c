@@ -12,6 +12,7 @@
 
 #include "child_run.h"
 #include "config_value.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 
 #define NAMES_MS 2000
@@ -96,7 +97,7 @@ static void name_by_pacemaker(struct corosync_node *n, const char *list)
 static void name_nodes(struct corosync_nodes *all, const json_t *stored)
 {
 	char list[8192];
-	const struct child_run crm_node = { .argv = ARGS("crm_node", "--list"),
+	const struct child_run crm_node = { .argv = PCMK_NODES,
 					    .in = CHILD_NULL,
 					    .out = CHILD_CAPTURE,
 					    .err = CHILD_NULL,

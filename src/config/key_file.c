@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "key_file.h"
 
-#include <ctype.h>
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,6 +14,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "hex.h"
 #include "util.h"
 
 #define ACL_ENTRIES_MAX 16
@@ -85,33 +85,19 @@ static int check_stat(const char *path, int fd, char *err, size_t err_bytes)
 	return 0;
 }
 
-static int hex_digit(uint8_t ch)
-{
-	const char *digits = "0123456789abcdef";
-	const char *p = ch == '\0' ? NULL : strchr(digits, tolower(ch));
-
-	return p == NULL ? -1 : (int)(p - digits);
-}
-
 /* Who saves a key as text gets a line's end behind it, and may have asked for 64
  * bytes in hexadecimal digits.  A file that has the right size is the key as it
  * stands, whatever is in it: both nodes, of any version, see the same bytes. */
 static ssize_t from_text(uint8_t *buf, ssize_t n)
 {
-	int hi, lo;
+	uint8_t key[VM_KEY_BYTES_MAX + 1];
 
 	while (n > 0 && (buf[n - 1] == '\n' || buf[n - 1] == '\r'))
 		n--;
-	if (n <= VM_KEY_BYTES_MAX || n % 2 != 0)
+	if (n <= VM_KEY_BYTES_MAX || n % 2 != 0 || !hex_decode(key, (size_t)n / 2, buf))
 		return n;
-	for (ssize_t i = 0; i < n; i++)
-		if (hex_digit(buf[i]) < 0)
-			return n;
-	for (ssize_t i = 0; i < n; i += 2) {
-		hi = hex_digit(buf[i]);
-		lo = hex_digit(buf[i + 1]);
-		buf[i / 2] = (uint8_t)(hi << 4 | lo);
-	}
+	memcpy(buf, key, (size_t)n / 2);
+	explicit_bzero(key, sizeof(key));
 	return n / 2;
 }
 

@@ -2,36 +2,45 @@
 /* vnc_password.c - see vnc_password.h. */
 #include "vnc_password.h"
 
-#include <jansson.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
+#include "config_text.h"
 #include "read_file.h"
 #include "util.h"
 
-#define BOM "\xef\xbb\xbf"
+#define FILE_BYTES_MAX 65536
 
 int vnc_password_read(const char *path, char out[VNC_PASSWORD_BYTES], char *err, size_t err_bytes)
 {
 	struct stat st;
 	ssize_t n = stat(path, &st) < 0 ? -errno : S_ISREG(st.st_mode) ? 0 : -EINVAL;
-	json_t *utf8;
+	char why[128], *text;
+	unsigned int line;
+	size_t bytes;
+	int rc;
 
 	if (n == 0 && (st.st_mode & S_IROTH) != 0)
 		return set_err(err, err_bytes, -EPERM, "every user can read %s: chmod 600 it",
 			       path);
+	text = malloc(FILE_BYTES_MAX);
 	if (n == 0)
-		n = read_file_start(out, VNC_PASSWORD_BYTES, "%s", path);
-	if (n < 0)
+		n = text == NULL ? -ENOMEM : read_file_start(text, FILE_BYTES_MAX, "%s", path);
+	if (n < 0) {
+		free(text);
 		return set_err(err, err_bytes, (int)n, "%s: %s", path,
 			       n == -EINVAL ? "it is no ordinary file" : strerror((int)-n));
-	if (strlen(out) != (size_t)n) /* UTF-16 */
-		out[0] = '\0';
-	if (strncmp(out, BOM, strlen(BOM)) == 0)
-		memmove(out, out + strlen(BOM), strlen(out) - strlen(BOM) + 1);
-	out[strcspn(out, "\r\n")] = '\0';
-	utf8 = out[0] == '\0' ? NULL : json_string(out);
-	json_decref(utf8);
-	return utf8 != NULL ?
+	}
+	bytes = (size_t)n;
+	rc = config_text_decode(&text, &bytes, &line, why, sizeof(why));
+	if (rc == -EILSEQ && line > 1) /* only the first line is read */
+		rc = 0;
+	snprintf(out, VNC_PASSWORD_BYTES, "%.*s", rc == 0 ? (int)strcspn(text, "\r\n") : 0, text);
+	explicit_bzero(text, bytes);
+	free(text);
+	if (rc < 0)
+		return set_err(err, err_bytes, -EINVAL, "%s:1: %s", path, why);
+	return out[0] != '\0' ?
 		       0 :
 		       set_err(err, err_bytes, -EINVAL,
 			       "%s has no password: write it in the first line, in UTF-8", path);

@@ -2,7 +2,6 @@
 /* remusctl_alert.c - the commands alert and reconcile, which concern all VMs of the cluster. */
 #include <qb/qblog.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "alert_queue.h"
 #include "alert_record.h"

@@ -147,7 +147,7 @@ static const struct ctl_option options[] = {
 	{ "witness-key", 'k', "", "reconcile", true, "only fetch the witnesses' key, if it is missing", .flag = &cli.witness_key },
 	{ "end", 'E', "", "demote stop", true, "stop the guest, without a takeover", .flag = &cli.end },
 	{ "force", 'F', "", "keep demote", true,
-	  "despite shared disks (keep) or an unfit backup", .flag = &cli.force },
+	  "despite a full run_dir (keep) or an unfit backup", .flag = &cli.force },
 	{ "wait", 'W', "", "protect move", true, "wait until the VM is protected", .flag = &cli.wait },
 	{ "off", '0', "", "protect", true, "stop replicating, until --on", .flag = &cli.off },
 	{ "on", '1', "", "protect", true, "replicate again after --off", .flag = &cli.on },

@@ -23,7 +23,8 @@
 static int read_lines(const char *path, json_t *set, char *why, size_t why_bytes)
 {
 	int fd = strcmp(path, "-") == 0 ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
-	char *text = NULL, *at, *line;
+	char cause[128], *text = NULL, *at, *line;
+	unsigned int number;
 	size_t bytes = 0, line_bytes;
 	int rc = fd < 0 ? -errno : read_to_end(fd, LIST_BYTES_MAX, &text, &bytes);
 
@@ -31,7 +32,9 @@ static int read_lines(const char *path, json_t *set, char *why, size_t why_bytes
 		close(fd);
 	if (rc < 0)
 		return set_err(why, why_bytes, rc, "%s", strerror(-rc));
-	rc = config_text_decode(&text, &bytes, why, why_bytes);
+	rc = config_text_decode(&text, &bytes, &number, cause, sizeof(cause));
+	if (rc < 0)
+		set_err(why, why_bytes, rc, "line %u: %s", number, cause);
 	at = text;
 	while (rc == 0 && (line = config_text_line(&at, text + bytes, &line_bytes)) != NULL) {
 		line += strspn(line, " \t");

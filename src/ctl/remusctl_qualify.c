@@ -198,7 +198,7 @@ static int open_sites(struct qualify *q, const struct options *o)
 		return set_err(
 			q->err, sizeof(q->err), rc,
 			"cannot run 'remusctl qualify' on %s: it needs a login as root by ssh, or "
-			"--rsh, and remus-ha 0.3.0 or later there",
+			"--rsh, and remus-ha there",
 			o->peer);
 	return rc;
 }

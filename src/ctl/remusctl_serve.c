@@ -19,6 +19,7 @@ static enum ctl_exit become_service(const struct ctl *ctl, char *err, size_t err
 	if (readlink("/proc/self/exe", own, sizeof(own) - 1) < 0)
 		return set_err(err, err_bytes, CTL_REFUSED, "/proc/self/exe: %s", strerror(errno));
 	snprintf(path, sizeof(path), "%s/remus-node", dirname(own));
+	/* NOLINTNEXTLINE(clang-analyzer-optin.taint.GenericTaint): the kernel has named our own file */
 	execl(path, "remus-node", "--config-dir", ctl->config_dir,
 	      cli.background ? "--background" : nullptr, nullptr);
 	return set_err(err, err_bytes, CTL_REFUSED, "cannot run %s: %s: install remus-ha again",

@@ -124,7 +124,7 @@ void disks_change(struct disks *d, const char *line, uint64_t number, disks_done
 /* Whoever waits with this ctx hears no `done` any more. */
 void disks_forget(struct disks *d, const void *ctx);
 
-/* disk_link_open() to this store.  `peer`: STORE_PEER_CHECKS and STORE_PEER_CHANGES, or 0. */
+/* disk_link_open() to this store.  `peer`: handshake_store_peer(). */
 int disks_link(struct disks *d, struct disk_link **out, unsigned int role, uint64_t peer,
 	       uint64_t epoch, const struct disk_link_events *events, void *ctx);
 

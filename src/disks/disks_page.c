@@ -54,7 +54,6 @@ static void hand_bell_over(struct disks *d)
 	}
 	b->fd = fd;
 	b->is_open = b->is_tried = true;
-	/* The store of 0.4.0 would take the file for one of a `hold` that it has yet to read. */
 	store_ask_files(d->pulse, "bell", &fd, 1, on_bell_taken, d);
 }
 

@@ -13,11 +13,6 @@ void disks_proof_end(struct disks *d, enum proof_result result, const char *why)
 		done(d->proved_ctx, result, why);
 }
 
-static void on_synced(void *ctx, int rc, const char *text)
-{
-	disks_proof_end(ctx, rc == 0 ? PROOF_GOOD : PROOF_FAILED, text);
-}
-
 static enum proof_result result_of(const char *word)
 {
 	for (enum proof_result r = PROOF_GOOD; r < PROOF_FAILED; r++)
@@ -26,18 +21,17 @@ static enum proof_result result_of(const char *word)
 	return PROOF_FAILED;
 }
 
-/* Only a store that does not know the request replies with an error: one of version 0.4.0. */
 static void on_proof(void *ctx, int rc, const char *text)
 {
 	struct disks *d = ctx;
 
 	if (rc < 0)
-		store_ask(d->proofs, "sync", on_synced, d);
+		disks_proof_end(d, PROOF_FAILED, text);
 	else
 		disks_proof_end(d, result_of(disks_word(text, "proof")), disks_word(text, "why"));
 }
 
-/* The store's status tells of a failure.  A store of version 0.4.0 refuses the request. */
+/* The store's status tells of a failure. */
 void disks_exercise(struct disks *d)
 {
 	if (d != NULL && d->ready)

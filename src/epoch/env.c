@@ -47,15 +47,8 @@ void env_hello(const struct env *env, enum wire_role role,
 	out->version_min = WIRE_VERSION_MIN;
 	out->version_max = WIRE_VERSION_MAX;
 	out->capabilities = HANDSHAKE_CAPABILITIES;
-	out->capabilities |= HANDSHAKE_CAP_FITNESS | HANDSHAKE_CAP_KINDS | HANDSHAKE_CAP_SEATS |
-			     HANDSHAKE_CAP_BUILD |
-			     HANDSHAKE_CAP_CONFIG;
-	out->capabilities |= HANDSHAKE_CAP_HEALTH | HANDSHAKE_CAP_NETWORK | HANDSHAKE_CAP_SHORT |
-			     HANDSHAKE_CAP_TRIAL;
 	if (env->disks != NULL)
-		out->capabilities |= HANDSHAKE_CAP_DISKS | HANDSHAKE_CAP_DISK_CHECKS |
-				     HANDSHAKE_CAP_DISK_CHANGES | HANDSHAKE_CAP_DISK_PROGRESS |
-				     HANDSHAKE_CAP_DISK_STREAM | HANDSHAKE_CAP_DISK_PLACES |
+		out->capabilities |= HANDSHAKE_CAP_DISKS | HANDSHAKE_CAP_STORE | HANDSHAKE_CAP_DISK_PLACES |
 				     HANDSHAKE_CAP_LAST;
 	if (env->disks != NULL && !env->cfg->shared)
 		out->capabilities |= HANDSHAKE_CAP_BLOCKS;

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "env.h"
-#include "handshake.h"
 #include "util.h"
 
 #define PRIMARY (1u << ROLE_PRIMARY)
@@ -153,25 +152,21 @@ static struct failed_check own_failure(const struct env *env, enum vm_role role,
 	return (struct failed_check){ UNFIT_NOT, "", "" };
 }
 
-void fitness_link_reset(struct fitness_link *l, uint32_t capabilities)
+void fitness_link_reset(struct fitness_link *l)
 {
-	*l = (struct fitness_link){ .agreed = (capabilities & HANDSHAKE_CAP_FITNESS) != 0,
-				    .has_kinds = (capabilities & HANDSHAKE_CAP_KINDS) != 0,
-				    .has_seats = (capabilities & HANDSHAKE_CAP_SEATS) != 0 };
+	*l = (struct fitness_link){};
 }
 
 void fitness_send(const struct env *env, enum vm_role role, struct fitness_link *l, struct conn *c)
 {
 	struct failed_check own = own_failure(env, role, l);
-	struct wire_fitness m = { .kind = l->has_kinds ? (uint8_t)own.kind : 0 };
+	struct wire_fitness m = { .kind = (uint8_t)own.kind };
 	const char *why = own.line;
 	uint8_t frame[WIRE_SMALL_MAX];
 
-	if (m.kind == UNFIT_FOR_SEATS && !l->has_seats) /* it would refuse a switchover */
-		m.kind = UNFIT_FOR_FAILOVER;
 	if (why[0] != '\0')
 		why += strlen(env_self(env)->name) + strlen(": ");
-	if (c == NULL || !l->agreed || strcmp(why, l->sent) == 0)
+	if (c == NULL || strcmp(why, l->sent) == 0)
 		return;
 	snprintf(m.text, sizeof(m.text), "%s", why);
 	if (conn_send(c, frame, wire_put_fitness(frame, &m)) == 0)
@@ -183,11 +178,11 @@ int fitness_receive(const struct env *env, struct fitness_link *l, const uint8_t
 {
 	struct wire_fitness m;
 
-	if (!l->agreed || wire_get_fitness(payload, len, &m) < 0)
+	if (wire_get_fitness(payload, len, &m) < 0)
 		return -EBADMSG;
 	update(env, l->received, env_peer(env)->name, m.text);
-	if (m.kind == 0)
-		l->received_kind = unfit_kind_of_old_reason(m.text);
+	if (m.kind == UNFIT_NOT)
+		l->received_kind = m.text[0] == '\0' ? UNFIT_NOT : UNFIT_FOR_TAKEOVER;
 	else
 		l->received_kind = m.kind < UNFIT_KINDS ? m.kind : UNFIT_FOR_TAKEOVER;
 	return 0;
@@ -217,7 +212,7 @@ const char *fitness_obstacle(const struct env *env, const struct fitness_link *l
 {
 	const char *theirs = unfit_for_switchover(l->received_kind) ? l->received : "";
 
-	/* The backup may not know of that yet, or be of 0.2.0. */
+	/* The backup may not know of that yet. */
 	if (primary_is_at_fault(env, ROLE_PRIMARY, l) && l->received_kind == UNFIT_DISKS_DIFFER)
 		theirs = "";
 	for (enum fitness_check check = 0; theirs[0] == '\0' && check < FITNESS_CHECKS; check++) {

@@ -57,9 +57,6 @@ struct fitness {
 
 /* Of one connection.  All zero: there is none. */
 struct fitness_link {
-	bool agreed;	 /* both HELLOs have HANDSHAKE_CAP_FITNESS */
-	bool has_kinds;	 /* and HANDSHAKE_CAP_KINDS */
-	bool has_seats;	 /* and HANDSHAKE_CAP_SEATS */
 	bool overridden; /* the switchover under way is forced */
 	bool untried;	 /* the backup's first trial has not passed yet */
 	char sent[WIRE_TEXT_MAX + 1];
@@ -85,8 +82,8 @@ json_t *fitness_to_json(const struct env *env, enum vm_role role);
 
 /* ---- for the two roles ---- */
 
-/* A connection begins, with the peer's capabilities; or it has ended, with 0. */
-void fitness_link_reset(struct fitness_link *l, uint32_t capabilities);
+/* A connection begins, or has ended. */
+void fitness_link_reset(struct fitness_link *l);
 /* Sends FITNESS if the peer's knowledge is out of date.  `c` may be NULL.  With a full send queue
  * the next call tries again. */
 void fitness_send(const struct env *env, enum vm_role role, struct fitness_link *l, struct conn *c);

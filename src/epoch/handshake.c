@@ -12,6 +12,7 @@
 #include "ticket.h"
 #include "store_frames.h"
 #include "util.h"
+#include "version.h"
 
 static enum handshake_verdict refuse_with(struct wire_refuse *r,
 					  enum handshake_verdict v,
@@ -223,6 +224,9 @@ enum handshake_verdict handshake_judge(const struct wire_hello *local,
 				   local->node, local->version_min,
 				   local->version_max, remote->node,
 				   remote->version_min, remote->version_max);
+	if ((remote->capabilities & HANDSHAKE_CAPABILITIES) != HANDSHAKE_CAPABILITIES)
+		return refuse_with(r, HANDSHAKE_REFUSE, local, WIRE_REFUSE_VERSION,
+				   "%s " VERSION_TOO_OLD, remote->node);
 	if (strcmp(local->vm, remote->vm) != 0)
 		return refuse_with(r, HANDSHAKE_REFUSE, local, WIRE_REFUSE_VM,
 				   "%s has VM %s here, not %s", local->node,
@@ -279,9 +283,6 @@ int handshake_refusal_is_final(const struct wire_refuse *refuse,
 
 uint64_t handshake_store_peer(uint32_t capabilities)
 {
-	return ((capabilities & HANDSHAKE_CAP_DISK_CHECKS) != 0 ? STORE_PEER_CHECKS : 0) |
-	       ((capabilities & HANDSHAKE_CAP_DISK_CHANGES) != 0 ? STORE_PEER_CHANGES : 0) |
-	       ((capabilities & HANDSHAKE_CAP_DISK_PROGRESS) != 0 ? STORE_PEER_PROGRESS : 0) |
-	       ((capabilities & HANDSHAKE_CAP_DISK_STREAM) != 0 ? STORE_PEER_STREAMS : 0) |
+	return STORE_PEER_CURRENT |
 	       ((capabilities & HANDSHAKE_CAP_DISK_PLACES) != 0 ? STORE_PEER_PLACES : 0);
 }

@@ -7,22 +7,18 @@
 #include <string.h>
 
 #include "conn.h"
-#include "handshake.h"
 
 static bool is_allowed(uint8_t c)
 {
 	return c == '\n' || (c >= ' ' && c <= '~');
 }
 
-void peer_config_reset(struct peer_config *p, uint32_t capabilities)
+void peer_config_reset(struct peer_config *p, bool connected)
 {
 	free(p->peer);
 	p->peer = NULL;
-	p->agreed = (capabilities & HANDSHAKE_CAP_CONFIG) != 0;
+	p->connected = connected;
 	p->sent = false;
-	p->unsupported = capabilities != 0 && !p->agreed;
-	if (p->unsupported && p->changed != NULL)
-		p->changed(p->ctx);
 }
 
 int peer_config_set(struct peer_config *p, const char *values)
@@ -62,7 +58,7 @@ void peer_config_send(struct peer_config *p, struct conn *c)
 	uint8_t *frame;
 	size_t len;
 
-	if (c == NULL || !p->agreed || p->sent || p->own == NULL)
+	if (c == NULL || !p->connected || p->sent || p->own == NULL)
 		return;
 	len = strlen(p->own) + strlen(p->images) + strlen(p->keys);
 	frame = malloc(WIRE_HEADER_BYTES + len + 1);
@@ -76,8 +72,6 @@ void peer_config_send(struct peer_config *p, struct conn *c)
 
 int peer_config_receive(struct peer_config *p, const uint8_t *payload, size_t len)
 {
-	if (!p->agreed)
-		return -EBADMSG;
 	for (size_t i = 0; i < len; i++)
 		if (!is_allowed(payload[i]))
 			return -EBADMSG;

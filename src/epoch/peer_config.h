@@ -24,15 +24,14 @@ struct peer_config {
 	char *peer; /* NULL: none has come on this connection */
 	char images[PEER_CONFIG_IMAGES_BYTES];
 	char keys[PEER_CONFIG_KEYS_BYTES];
-	bool agreed, sent;
-	bool unsupported; /* the connected peer is version 0.1.0 */
-	/* A frame has come, or such a peer has connected.  May be NULL. */
+	bool connected, sent;
+	/* A frame has come.  May be NULL. */
 	void (*changed)(void *ctx);
 	void *ctx;
 };
 
-/* A connection begins, with the peer's capabilities; or it has ended, with 0. */
-void peer_config_reset(struct peer_config *p, uint32_t capabilities);
+/* A connection begins, or has ended. */
+void peer_config_reset(struct peer_config *p, bool connected);
 /* This node's file has been read; "": it is invalid.  Other bytes than printable ASCII are
  * escaped, and a text that is too long counts as "".  0 or -ENOMEM. */
 int peer_config_set(struct peer_config *p, const char *values);
@@ -42,7 +41,7 @@ void peer_config_set_keys(struct peer_config *p, const char *line);
 /* Sends CONFIG if the peer's knowledge is out of date.  `c` may be NULL.  With a full send queue
  * the next call tries again. */
 void peer_config_send(struct peer_config *p, struct conn *c);
-/* A CONFIG frame.  0; -EBADMSG: it is malformed, or was not agreed on. */
+/* A CONFIG frame.  0; -EBADMSG: it is malformed. */
 int peer_config_receive(struct peer_config *p, const uint8_t *payload, size_t len);
 void peer_config_free(struct peer_config *p);
 

@@ -6,20 +6,15 @@
 #include <stdio.h>
 
 #include "conn.h"
-#include "handshake.h"
 #include "version.h"
 
 _Static_assert(VERSION_MAX <= WIRE_NAME_MAX, "BUILD holds every version");
 
-void peer_version_begin(struct peer_version *v, uint32_t capabilities, struct conn *c)
+void peer_version_begin(struct peer_version *v, struct conn *c)
 {
 	uint8_t frame[WIRE_SMALL_MAX];
 	struct wire_build own;
 
-	if ((capabilities & HANDSHAKE_CAP_BUILD) == 0) {
-		*v = (struct peer_version){ .build.version = "0.1.0" };
-		return;
-	}
 	*v = (struct peer_version){ .awaited = true };
 	(void)snprintf(own.version, sizeof(own.version), "%s", remus_version);
 	/* The queue of a new connection has room, and down() reports one that has ended. */

@@ -21,10 +21,9 @@ struct peer_version {
 	struct wire_build build; /* "" while it is awaited */
 };
 
-/* Both HELLOs have been sent on `c`; `capabilities` are the peer's.  A peer without
- * HANDSHAKE_CAP_BUILD is sent nothing, and is version 0.1.0. */
-void peer_version_begin(struct peer_version *v, uint32_t capabilities, struct conn *c);
-/* A BUILD frame.  0; -EBADMSG: it is malformed, was not agreed on, or is the second one. */
+/* Both HELLOs have been sent on `c`. */
+void peer_version_begin(struct peer_version *v, struct conn *c);
+/* A BUILD frame.  0; -EBADMSG: it is malformed, or is the second one. */
 int peer_version_receive(struct peer_version *v, const uint8_t *payload, size_t len);
 
 #endif

@@ -214,7 +214,7 @@ static void put_audit(json_t *o, const struct vm_status *s)
 {
 	static const char *const states[] = {
 		[AUDIT_OFF] = "off", [AUDIT_ON] = "on", [AUDIT_PARTIAL] = "partial",
-		[AUDIT_UNSUPPORTED] = "unsupported", [AUDIT_FAILING] = "failing"
+		[AUDIT_FAILING] = "failing"
 	};
 
 	put(o, "memory_audit", text(states[s->memory_audit]));

@@ -34,7 +34,6 @@ enum audit_state {
 	AUDIT_OFF = 0,	   /* this node runs no guest with a backup that has an epoch */
 	AUDIT_ON,
 	AUDIT_PARTIAL,	   /* of the copy that the driver has, not of the guest's own memory */
-	AUDIT_UNSUPPORTED, /* by the peer's version */
 	AUDIT_FAILING,	   /* the memory cannot be read */
 };
 

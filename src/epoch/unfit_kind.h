@@ -25,9 +25,4 @@ static inline bool unfit_for_switchover(enum unfit_kind kind)
 const char *unfit_kind_to_str(enum unfit_kind kind);
 enum unfit_kind unfit_kind_from_str(const char *word);
 
-/* Versions up to 0.3.0 have only the sentence.  These two are the only functions that read one. */
-enum unfit_kind unfit_kind_of_old_reason(const char *reason);
-/* Of "NODE: REASON".  UNFIT_NOT if the line is about another node; `node` NULL: any. */
-enum unfit_kind unfit_kind_of_old_line(const char *line, const char *node);
-
 #endif

@@ -188,7 +188,7 @@ struct driver_ops {
 	 * the guest has lost its devices, and has no checkpoint until it is reset. */
 	int (*suspend)(struct driver *d);
 	/* The same for one checkpoint of many: the guest resumes at once, and its disks need no flush
-	 * that it has not asked for.  Its state may be unknown to 0.3.0. */
+	 * that it has not asked for. */
 	int (*suspend_briefly)(struct driver *d);
 	/* SUSPENDED, after device_state(): -> resumed(). */
 	int (*resume)(struct driver *d);

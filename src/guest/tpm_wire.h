@@ -30,8 +30,8 @@ enum tpm_fd {
 	/* SOCK_SEQPACKET: a text with its NUL whenever it changes, and before the reply to QEMU that
 	 * it explains: why the TPM does not work; "": it works again. */
 	TPM_FD_PROBLEM,
-	/* The rest lets a successor take the place of a killed remus-tpm.  remusd 0.2.0 does not pass
-	 * them.  A memfd, empty at first: the TPM's state.  Its first uint32_t is TPM_LAYOUT while a
+	/* The rest lets a successor take the place of a killed remus-tpm.
+	 * A memfd, empty at first: the TPM's state.  Its first uint32_t is TPM_LAYOUT while a
 	 * successor could go on, and else 0.  The second is an enum tpm_writes. */
 	TPM_FD_MEMORY,
 	/* A pair of SOCK_SEQPACKET, whose one message holds the data channel that QEMU has sent. */

@@ -66,17 +66,23 @@ static const struct {
 	{ "qemu-system", "perhaps a QEMU command line: write a configuration as in remus.conf(5)" },
 };
 
-static int unknown(const char *text, size_t bytes, char *err, size_t err_bytes)
+static const char *kind_of(const char *text)
+{
+	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
+		if (strncmp(text, kinds[i].begin, strlen(kinds[i].begin)) == 0)
+			return kinds[i].what;
+	return NULL;
+}
+
+static int unknown(const char *text, char *err, size_t err_bytes)
 {
 	static const char next[] = "import takes what 'virsh dumpxml NAME' or 'qm config ID' "
 				   "prints";
 
-	if (text[strspn(text, " \t\r\n")] == '\0' && strlen(text) == bytes)
+	if (text[strspn(text, " \t\r\n")] == '\0')
 		return set_err(err, err_bytes, -EINVAL, "it is empty: %s", next);
-	for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
-		if (strncmp(text, kinds[i].begin, strlen(kinds[i].begin)) == 0)
-			return set_err(err, err_bytes, -EINVAL, "it is %s; %s", kinds[i].what,
-								next);
+	if (kind_of(text) != NULL)
+		return set_err(err, err_bytes, -EINVAL, "it is %s; %s", kind_of(text), next);
 	for (size_t i = 0; i < ARRAY_LEN(texts); i++)
 		if (strstr(text, texts[i].has) != NULL)
 			return set_err(err, err_bytes, -EINVAL, "it is %s; %s", texts[i].what,
@@ -93,20 +99,18 @@ static bool is_xml(const char *text)
 
 int import_text(struct import_machine *m, char **text, size_t *bytes, char *err, size_t err_bytes)
 {
-	bool utf16 = *bytes >= 2 && (memchr(*text, '\0', 4 < *bytes ? 4 : *bytes) != NULL ||
-				     memcmp(*text, "\xff\xfe", 2) == 0 ||
-				     memcmp(*text, "\xfe\xff", 2) == 0);
-	int rc = config_text_decode(text, bytes, err, err_bytes);
+	unsigned int line;
+	char why[128];
+	int rc = config_text_decode(text, bytes, &line, why, sizeof(why));
 
+	if (rc == -EILSEQ && kind_of(*text) != NULL)
+		return unknown(*text, err, err_bytes);
 	if (rc < 0)
-		return rc;
-	if (strlen(*text) != *bytes)
-		return unknown(*text, *bytes, err, err_bytes);
+		return set_err(err, err_bytes, rc == -EILSEQ ? -EINVAL : rc, "line %u: %s", line, why);
 	if (is_xml(*text)) {
 #ifdef HAVE_LIBXML2
-		return import_libvirt(m, *text, *bytes, utf16, err, err_bytes);
+		return import_libvirt(m, *text, *bytes, err, err_bytes);
 #else
-		(void)utf16;
 		return set_err(err, err_bytes, -ENOSYS, "it is XML, and this remusctl was built "
 							"without libxml2: build it with "
 							"./configure --with-import, or import it "
@@ -116,7 +120,7 @@ int import_text(struct import_machine *m, char **text, size_t *bytes, char *err,
 	proxmox_remove_tags(*text);
 	if (proxmox_is(*text))
 		return import_proxmox(m, *text, err, err_bytes);
-	return unknown(*text, *bytes, err, err_bytes);
+	return unknown(*text, err, err_bytes);
 }
 
 void import_tell(const struct import_lines *l, const char *what)

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster_tool.h"
 #include "distribution.h"
 #include "source.h"
 #include "util.h"
@@ -90,12 +90,31 @@ int virsh_find(const char *name, char uuid[UUID_LEN + 1], char *err, size_t err_
 	return 0;
 }
 
+int virsh_has(const char *uuid, const char *xpath, char *err, size_t err_bytes)
+{
+	char *text = virsh(ARGS("dumpxml", uuid), err, err_bytes);
+	struct cluster c; /* for its pool */
+	xmlDoc *doc;
+	int rc;
+
+	if (text == NULL)
+		return -EIO;
+	cluster_open(&c);
+	doc = xml_parse(text);
+	rc = doc == NULL ? set_err(err, err_bytes, -EPROTO, "'virsh dumpxml' prints no XML") :
+			   xml_first(&c.cib.pool, doc, (struct xml_query){ .path = xpath }) != NULL;
+	xmlFreeDoc(doc);
+	cluster_close(&c);
+	free(text);
+	return rc;
+}
+
 bool virsh_is_view(const char *uuid)
 {
 	char ignored[8];
 
-	return virsh_prints(ARGS("dumpxml", uuid), "urn:remus-ha:view", ignored, sizeof(ignored)) >
-	       0;
+	return virsh_has(uuid, "/domain/metadata/*[namespace-uri()='urn:remus-ha:view']", ignored,
+			 sizeof(ignored)) > 0;
 }
 
 int virsh_do(const char *const *args, char *err, size_t err_bytes)
@@ -105,18 +124,36 @@ int virsh_do(const char *const *args, char *err, size_t err_bytes)
 	return rc < 0 ? rc : 0;
 }
 
-int virsh_qmp(const char *uuid, const char *command, int fd, const char *expected, char *err,
+int virsh_qmp(const char *uuid, const char *command, int fd, json_t **value, char *err,
 	      size_t err_bytes)
 {
-	char *reply =
+	char *text =
 		run_with(fd == 0 ? ARGS("qemu-monitor-command", uuid, command) :
 				   ARGS("qemu-monitor-command", uuid, "--pass-fds", "3", command),
 			 fd, err, err_bytes);
-	int rc = reply == NULL ? -EIO : 0;
+	json_t *reply = text == NULL ? NULL : json_loads(text, 0, NULL);
+	json_t *returned = json_object_get(reply, "return");
+	int rc = text == NULL ? -EIO : 0;
 
-	if (reply != NULL && strstr(reply, expected) == NULL)
+	if (text != NULL && returned == NULL)
 		rc = set_err(err, err_bytes, -EPROTO, "libvirt's QEMU answers %s with %.*s",
-			     command, (int)strcspn(reply, "\n"), reply);
-	free(reply);
+			     command, (int)strcspn(text, "\n"), text);
+	if (value != NULL)
+		*value = json_incref(returned);
+	json_decref(reply);
+	free(text);
+	return rc;
+}
+
+int virsh_qemu_is(const char *uuid, const char *state, char *err, size_t err_bytes)
+{
+	json_t *value;
+	int rc = virsh_qmp(uuid, "{\"execute\":\"query-status\"}", 0, &value, err, err_bytes);
+	const char *found = json_string_value(json_object_get(value, "status"));
+
+	if (rc == 0 && (found == NULL || strcmp(found, state) != 0))
+		rc = set_err(err, err_bytes, -EPROTO, "libvirt's QEMU is %s, not %s",
+			     found != NULL ? found : "in no known state", state);
+	json_decref(value);
 	return rc;
 }

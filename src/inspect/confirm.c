@@ -6,7 +6,6 @@
 
 #include "config_value.h"
 #include "survival.h"
-#include "util.h"
 
 #define ASK_MS 3000
 

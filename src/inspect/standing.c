@@ -2,15 +2,12 @@
 #include "standing.h"
 
 #include <stdlib.h>
-#include <sys/utsname.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "node/node_files.h"
 #include "cluster_tool.h"
 #include "cluster_view.h"
 #include "command/command.h"
-#include "util.h"
 
 /* Without an answer there is no standing but that of the configuration. */
 static void ask_cluster(struct standings *s)

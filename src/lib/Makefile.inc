@@ -10,6 +10,7 @@ src_libremus_a_SOURCES += \
 	src/lib/distribution.h \
 	src/lib/durable_file.c \
 	src/lib/durable_file.h \
+	src/lib/hex.h \
 	src/lib/host_net.c \
 	src/lib/host_net.h \
 	src/lib/json_file.c \

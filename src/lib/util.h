@@ -41,7 +41,7 @@ static inline bool socket_is_closed(int error)
 /* At least one byte. */
 static inline bool is_all_zero(const uint8_t *p, size_t bytes)
 {
-	return p[0] == 0 && memcmp(p, p + 1, bytes - 1) == 0;
+	return bytes == 0 || (p[0] == 0 && memcmp(p, p + 1, bytes - 1) == 0);
 }
 
 /* Each byte that is not printable ASCII becomes '?', a NUL too. */

@@ -234,9 +234,7 @@ static int look(struct view_guest *g, const char *name, char *err, size_t err_by
 		return rc;
 	node = json_string_value(json_object_get(status, "node"));
 	if (node == NULL || view_guest_parse(g, json_object_get(config, "values"), node) < 0)
-		return set_err(err, err_bytes, -EPROTO,
-			       "remusd does not report its configuration: upgrade it to version "
-			       "0.2.0, see remus-upgrade(7)");
+		return set_err(err, err_bytes, -EPROTO, "remusd does not report its configuration");
 	return 1;
 }
 

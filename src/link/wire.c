@@ -77,26 +77,6 @@ const char *wire_type_to_str(unsigned int type)
 	return type_is_known(type) ? types[type].name : "?";
 }
 
-const char *wire_refusal_to_str(unsigned int code)
-{
-	static const char *const names[] = {
-		[WIRE_REFUSE_VERSION] = "version",
-		[WIRE_REFUSE_VM] = "vm",
-		[WIRE_REFUSE_GEOMETRY] = "geometry",
-		[WIRE_REFUSE_ROLE] = "role",
-		[WIRE_REFUSE_SUPERSEDED] = "superseded",
-		[WIRE_REFUSE_STALE] = "stale",
-		[WIRE_REFUSE_BUSY] = "busy",
-		[WIRE_REFUSE_PROTOCOL] = "protocol",
-		[WIRE_REFUSE_DIGEST] = "digest",
-		[WIRE_REFUSE_ENDED] = "ended",
-	};
-
-	if (code >= sizeof(names) / sizeof(names[0]) || names[code] == NULL)
-		return "?";
-	return names[code];
-}
-
 /* ---- the rules of fields, for both directions ---- */
 
 static bool hello_is_valid(const struct wire_hello *m)

@@ -44,7 +44,7 @@ enum wire_type {
 	WIRE_HEARTBEAT = 12,/* both, whenever nothing else was sent for a while */
 	WIRE_PROGRESS = 13, /* backup: live pages taken in so far (first sync) */
 	WIRE_OUTPUT = 14,   /* primary: TCP segments that the epoch has sent, and
-			       that nobody may have seen (WIRE_CAP_OUTPUT) */
+			       that nobody may have seen */
 	/* between the nodes' stores, whose business the payload is
 	   (store_frames.h); in use when both HELLOs have HANDSHAKE_CAP_DISKS */
 	WIRE_DISK_STATE = 15, /* both: what it has of the disks */
@@ -53,7 +53,6 @@ enum wire_type {
 	/* in use when both HELLOs have HANDSHAKE_CAP_RESYNC */
 	WIRE_RESYNC = 22,     /* primary: what does a slice of the backup's memory hold? */
 	WIRE_RESYNC_ACK = 23, /* backup: digests of its pages */
-	/* in use when both HELLOs have HANDSHAKE_CAP_AUDIT */
 	WIRE_AUDIT = 24,      /* primary: digests of a slice of the guest's memory */
 	WIRE_AUDIT_ACK = 25,  /* backup: which of those pages differ here */
 	WIRE_FITNESS = 26,    /* both: why a takeover would fail (fitness.h) */
@@ -63,15 +62,11 @@ enum wire_type {
 	/* in use when both HELLOs have HANDSHAKE_CAP_LAST */
 	WIRE_LAST = 30,	      /* primary: the guest has ended; its last writes follow */
 	WIRE_LAST_ACK = 31,   /* backup: it has them, and no checkpoint any more */
-	/* in use when both HELLOs have HANDSHAKE_CAP_HEALTH */
 	WIRE_PROBE = 32,      /* primary: padding; the backup syncs its disks, and answers */
 	WIRE_HEALTH = 33,     /* backup: what slows it down */
-	/* in use when both HELLOs have HANDSHAKE_CAP_NETWORK */
 	WIRE_ADDRESSES = 34,  /* primary: those that the guest has sent from (addresses.h) */
 	WIRE_INPUT = 35,      /* in a move: a NIC's address, and a frame that came for it */
-	/* in use when both HELLOs have HANDSHAKE_CAP_SHORT */
 	WIRE_DISK_IDLE = 36,  /* primary: in place of DISK_END; the disks are as in the last epoch */
-	/* in use when both HELLOs have HANDSHAKE_CAP_TRIAL */
 	WIRE_TRIAL = 37,      /* backup: one byte; 0: its first trial is to come, 1: it has passed */
 	/* in use when both HELLOs have HANDSHAKE_CAP_BLOCKS */
 	WIRE_BLOCKS = 38,      /* primary: pages that equal blocks of the disks (block_refs.h) */
@@ -91,15 +86,6 @@ struct wire_header {
 	uint8_t type;
 };
 
-/* In use when both HELLOs have the bit. */
-#define WIRE_CAP_OUTPUT 0x1u
-/* page records version 2 in PAGES and DEVICE (page_pack.h) */
-#define WIRE_CAP_PACKED 0x2u
-/* and version 3: no longer version 2 is sent */
-#define WIRE_CAP_COLUMNS 0x4u
-/* what this side can do */
-#define WIRE_CAPABILITIES \
-	(WIRE_CAP_OUTPUT | WIRE_CAP_PACKED | WIRE_CAP_COLUMNS)
 
 enum wire_role { WIRE_ROLE_PRIMARY = 1, WIRE_ROLE_BACKUP = 2 };
 
@@ -140,7 +126,6 @@ enum wire_refusal {
 	WIRE_REFUSE_DIGEST = 9,	    /* S5: full resync, please */
 	WIRE_REFUSE_ENDED = 10,	    /* primary: the guest was ended on purpose */
 };
-const char *wire_refusal_to_str(unsigned int code);
 
 struct wire_refuse {
 	uint16_t code;

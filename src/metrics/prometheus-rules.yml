@@ -87,7 +87,7 @@ groups:
             names the tracker; remus-troubleshooting(7) says what to check.
 
       - alert: RemusMemoryNotAudited
-        expr: remus_memory_audit{remus_memory_audit=~"unsupported|failing"} == 1
+        expr: remus_memory_audit{remus_memory_audit="failing"} == 1
         for: 1h
         labels:
           severity: warning

@@ -2,15 +2,18 @@
 #include "config_doc.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <gnutls/gnutls.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <strings.h>
 
 #include "config_file.h"
 #include "config_quote.h"
 #include "config_text.h"
 #include "config_value.h"
+#include "read_file.h"
 #include "util.h"
 
 #define TEXT_MAX ((size_t)CONFIG_FILE_BYTES_MAX)
@@ -77,42 +80,43 @@ int config_doc_set(struct config_doc *d, const char *vm, const char *path, char 
 	return config_doc_load(&d->cfg, vm, path, text, false, err, err_bytes);
 }
 
-static int read_decoded(char **text, FILE *f, char *why, size_t why_bytes)
+static int read_decoded(char **text, const char *path, bool as_stored, char *err, size_t err_bytes)
 {
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	unsigned int line;
+	char why[128];
 	size_t bytes;
 	int rc;
 
-	*text = malloc(TEXT_MAX + 1);
-	if (*text == NULL)
-		return set_err(why, why_bytes, -ENOMEM, "out of memory");
-	bytes = fread(*text, 1, TEXT_MAX + 1, f);
-	if (ferror(f))
-		return set_err(why, why_bytes, -EIO, "cannot read: %s", strerror(errno));
-	if (bytes > TEXT_MAX)
-		return set_err(why, why_bytes, -EINVAL, "file is longer than %d bytes",
-			       CONFIG_FILE_BYTES_MAX);
-	rc = config_text_decode(text, &bytes, why, why_bytes);
-	if (rc == 0 && strlen(*text) != bytes)
-		return set_err(why, why_bytes, -EINVAL, "not a text file: it has a NUL byte");
+	*text = NULL;
+	rc = fd < 0 ? -errno : read_to_end(fd, TEXT_MAX, text, &bytes);
+	if (fd >= 0)
+		close(fd);
+	if (rc == -EFBIG)
+		rc = set_err(err, err_bytes, -EINVAL, "%s: file is longer than %d bytes", path,
+			     CONFIG_FILE_BYTES_MAX);
+	else if (rc < 0)
+		set_err(err, err_bytes, rc, "%s: %s%s", path,
+			fd < 0 ? "" : "cannot read: ", strerror(-rc));
+	else if ((rc = config_text_decode(text, &bytes, &line, why, sizeof(why))) == 0 ||
+		 (rc == -EILSEQ && as_stored && strlen(*text) == bytes))
+		return 0;
+	else
+		rc = set_err(err, err_bytes, rc == -EILSEQ ? -EINVAL : rc, "%s:%u: %s", path, line,
+			     why);
+	free(*text);
+	*text = NULL;
 	return rc;
 }
 
 int config_doc_read(char **text, const char *path, char *err, size_t err_bytes)
 {
-	FILE *f = fopen(path, "re");
-	int rc = f == NULL ? -errno : 0;
-	char why[128];
+	return read_decoded(text, path, false, err, err_bytes);
+}
 
-	*text = NULL;
-	if (f == NULL)
-		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
-	rc = read_decoded(text, f, why, sizeof(why));
-	(void)fclose(f);
-	if (rc == 0)
-		return 0;
-	free(*text);
-	*text = NULL;
-	return set_err(err, err_bytes, rc, "%s: %s", path, why);
+int config_doc_read_archived(char **text, const char *path, char *err, size_t err_bytes)
+{
+	return read_decoded(text, path, true, err, err_bytes);
 }
 
 bool config_doc_same(const char *a, const char *b)

@@ -29,6 +29,8 @@ int config_doc_load(struct vm_config **out, const char *vm, const char *path, co
 
 /* A file's text without its byte-order mark; UTF-16 becomes UTF-8.  0, or -errno with a line. */
 int config_doc_read(char **text, const char *path, char *err, size_t err_bytes);
+/* The same, but bytes that are not UTF-8 pass: versions up to 0.5.0 have archived such files. */
+int config_doc_read_archived(char **text, const char *path, char *err, size_t err_bytes);
 
 /* Bytes as a JSON string in base64, since a file need not be UTF-8.  NULL becomes null. */
 json_t *config_doc_pack(const void *data, size_t bytes);

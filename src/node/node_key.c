@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "command/command.h"
 #include "durable_file.h"
 #include "key_file.h"
 #include "util.h"

@@ -23,7 +23,7 @@ struct node_key {
 	size_t bytes; /* 0: none */
 };
 
-/* The VM's are those of node_files_key().  Versions up to 0.3.0 take the third for the second. */
+/* The VM's are those of node_files_key(). */
 enum node_key_kind { NODE_KEY_FIRST, NODE_KEY_SECOND, NODE_KEY_CLUSTER };
 
 struct node_greeting {

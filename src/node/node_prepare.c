@@ -4,7 +4,6 @@
 #include <ctype.h>
 #include <net/if.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "disk_image.h"

@@ -24,18 +24,6 @@
 
 enum { AT_HEADER = 0, AT_FIRST, AT_RECORD, FAILED };
 
-const char *page_kind_to_str(unsigned int kind)
-{
-	static const char *const names[PAGE_KINDS] = {
-		[PAGE_SAME] = "same",
-		[PAGE_ZERO] = "zero",
-		[PAGE_DELTA] = "delta",
-		[PAGE_RAW] = "raw",
-	};
-
-	return kind < PAGE_KINDS ? names[kind] : "?";
-}
-
 void page_writer_init(struct page_writer *w, uint8_t *buf, size_t cap)
 {
 	memset(w, 0, sizeof(*w));

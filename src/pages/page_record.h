@@ -40,8 +40,6 @@ enum page_kind {
 	PAGE_RAW = 3,
 };
 #define PAGE_KINDS 4
-/* "same", "zero", "delta", "raw"; "?" for any other number. */
-const char *page_kind_to_str(unsigned int kind);
 
 /* Which kinds a writer may choose: bits (1 << kind).  RAW is always allowed. */
 #define PAGE_ALLOW_RAW (1u << PAGE_RAW) /* compression off */

@@ -350,11 +350,6 @@ static void try_devices(struct qualify *q)
 	int rc;
 
 	q->primary = HERE;
-	if (json_object_get(q->site[THERE].hello, "series") == NULL) {
-		report(q, FAILED, "devices", "%s cannot try them: upgrade its remus-ha",
-		       qualify_host(q, THERE));
-		return;
-	}
 	rc = qualify_boot(q, CPU "\n", QUALIFY_DEVICES);
 	for (unsigned int i = 0; rc == 0 && i < q->takeovers; i++)
 		rc = take_devices_over(q);

@@ -48,7 +48,7 @@ static enum boot_choice without_peer(const struct boot_facts *f)
 		return f->older ? BOOT_THERE : BOOT_YES;
 	if (f->source == SOURCE_PEER || f->source == SOURCE_ELSEWHERE)
 		return BOOT_THERE;
-	return f->attended || f->peer == PEER_DISKS_UNCHECKED ? BOOT_YES : BOOT_IF_ALONE;
+	return f->attended ? BOOT_YES : BOOT_IF_ALONE;
 }
 
 /* The peer's summary may be some seconds old, and its progress with it.  So the progress keeps a
@@ -204,7 +204,7 @@ enum boot_choice boot_choose(const struct boot_facts *f)
 		return BOOT_THERE;
 	ours = wins(f->here, f->accepts_loss, &f->there);
 	theirs = wins(f->there, false, &f->here);
-	/* A peer of version 0.2.0 reports its disks as they were up to a second ago. */
+	/* The peer's report of its disks may be a second old. */
 	if (f->older && ours == OVERWRITE_YES &&
 	    (theirs == OVERWRITE_YES || f->there.condition == DISKS_KNOWN))
 		return BOOT_THERE;

@@ -16,8 +16,7 @@ enum boot_source { SOURCE_UNNAMED, SOURCE_HERE, SOURCE_PEER, SOURCE_ELSEWHERE };
 
 enum peer_disks {
 	PEER_DISKS_SILENT,
-	PEER_DISKS_STARTING,  /* its store is not ready yet */
-	PEER_DISKS_UNCHECKED, /* version 0.1.0 */
+	PEER_DISKS_STARTING, /* its store is not ready yet */
 	PEER_DISKS_HEARD,
 };
 

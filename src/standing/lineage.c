@@ -189,11 +189,10 @@ void disk_summary_put(uint8_t out[DISK_SUMMARY_BYTES], const struct disk_summary
 	memcpy(out, v, sizeof(v));
 }
 
-size_t disk_summary_put_for(uint8_t out[DISK_SUMMARY_BYTES_MAX], const struct disk_summary *s,
-			    bool takes_progress)
+size_t disk_summary_put_all(uint8_t out[DISK_SUMMARY_BYTES_MAX], const struct disk_summary *s)
 {
 	disk_summary_put(out, s);
-	if (!s->has_progress || !takes_progress)
+	if (!s->has_progress)
 		return DISK_SUMMARY_BYTES;
 	progress_put(out + DISK_SUMMARY_BYTES, &s->progress);
 	return DISK_SUMMARY_BYTES_MAX;
@@ -236,7 +235,7 @@ static const char digits[] = "0123456789abcdef";
 void disk_summary_to_hex(char out[DISK_SUMMARY_HEX_BYTES], const struct disk_summary *s)
 {
 	uint8_t data[DISK_SUMMARY_BYTES_MAX];
-	size_t bytes = disk_summary_put_for(data, s, true);
+	size_t bytes = disk_summary_put_all(data, s);
 
 	for (size_t i = 0; i < bytes; i++) {
 		if (i == DISK_SUMMARY_BYTES)

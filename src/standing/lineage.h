@@ -120,9 +120,8 @@ enum overwrite disks_may_overwrite(const struct disk_summary *source,
 
 /* Without the progress. */
 void disk_summary_put(uint8_t out[DISK_SUMMARY_BYTES], const struct disk_summary *s);
-/* With it, if there is one and the peer takes it.  Returns the bytes. */
-size_t disk_summary_put_for(uint8_t out[DISK_SUMMARY_BYTES_MAX], const struct disk_summary *s,
-			    bool takes_progress);
+/* With it, if there is one.  Returns the bytes. */
+size_t disk_summary_put_all(uint8_t out[DISK_SUMMARY_BYTES_MAX], const struct disk_summary *s);
 /* Takes any bytes (S8).  0, or -EBADMSG for what neither of them would write. */
 int disk_summary_get(const uint8_t *data, size_t bytes, struct disk_summary *out);
 

@@ -8,18 +8,12 @@
 #include "util.h"
 
 #define REGION_BYTES SNAPSHOT_REGION_BYTES
-#define STEP_REGIONS 16u
 
 void snapshot_init(struct snapshot *s, const struct store_file *disk, uint64_t bytes,
 		   uint64_t (*hole)(void *ctx, uint64_t at, uint64_t bytes))
 {
 	*s = (struct snapshot){ .disk = *disk, .checked = *disk, .bytes = bytes, .hole = hole };
 	pthread_mutex_init(&s->lock, NULL);
-}
-
-static bool is_zero(const uint8_t *p, size_t bytes)
-{
-	return bytes == 0 || (p[0] == 0 && memcmp(p, p + 1, bytes - 1) == 0);
 }
 
 /* `lock` is held. */
@@ -35,7 +29,7 @@ static void copy_region(struct snapshot *s, uint64_t region)
 	if (s->hole(s->disk.ctx, at, bytes) >= bytes)
 		return;
 	s->rc = store_file_read(&s->checked, at, s->buf, bytes);
-	if (s->rc == 0 && !is_zero(s->buf, bytes))
+	if (s->rc == 0 && !is_all_zero(s->buf, bytes))
 		s->rc = store_file_write(&s->out, at, s->buf, bytes);
 }
 
@@ -116,29 +110,6 @@ int snapshot_begin(struct snapshot *s, const struct store_file *out)
 		free(s->done);
 		free(s->buf);
 	}
-	pthread_mutex_unlock(&s->lock);
-	return rc;
-}
-
-/* Finding a hole's end may cost as much as its length, so all of it is passed at once.  A region
- * in it is zeroes as at the beginning, or was copied before it changed. */
-static void pass_hole(struct snapshot *s)
-{
-	if (s->at < s->bytes)
-		s->at += s->hole(s->disk.ctx, s->at, s->bytes - s->at) / REGION_BYTES * REGION_BYTES;
-}
-
-int snapshot_step(struct snapshot *s)
-{
-	int rc;
-
-	pthread_mutex_lock(&s->lock);
-	pass_hole(s);
-	for (unsigned int n = 0; n < STEP_REGIONS && s->at < s->bytes; n++) {
-		copy_region(s, s->at / REGION_BYTES);
-		s->at += REGION_BYTES;
-	}
-	rc = s->rc != 0 ? s->rc : s->at < s->bytes;
 	pthread_mutex_unlock(&s->lock);
 	return rc;
 }

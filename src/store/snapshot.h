@@ -5,8 +5,7 @@
  * It stands between a disk and all who write to it: what is about to be overwritten, and
  * was not copied yet, is copied first.  No error of the copy reaches a writer.
  *
- * The rest is either copied to the same file, by snapshot_step(), or read where it is, by
- * snapshot_read_then().
+ * The rest is read where it is, by snapshot_read_then().
  */
 #ifndef REMUS_SNAPSHOT_H
 #define REMUS_SNAPSHOT_H
@@ -43,9 +42,7 @@ void snapshot_init(struct snapshot *s, const struct store_file *disk, uint64_t b
 /* `out` is as long, and reads as zeroes.  Nobody writes to the disk during this call.
  * 0, -EBUSY or -ENOMEM. */
 int snapshot_begin(struct snapshot *s, const struct store_file *out);
-/* Some more of it.  1: there is more; 0: all is copied; -errno of the disk or of `out`. */
-int snapshot_step(struct snapshot *s);
-/* As it was at the beginning.  0; -ESTALE: it has ended, or passed `at`; or as snapshot_step(). */
+/* As it was at the beginning.  0; -ESTALE: it has ended, or passed `at`; -errno of the disk or of `out`. */
 int snapshot_read_then(struct snapshot *s, uint64_t at, void *buf, size_t bytes);
 /* How many from `at` on are known to have been zeroes. */
 uint64_t snapshot_hole_then(struct snapshot *s, uint64_t at, uint64_t bytes);

@@ -126,15 +126,11 @@ int store_outwait(struct store *s, uint64_t epoch);
  * epoch; -EUCLEAN as above. */
 int store_takeover(struct store *s, uint64_t epoch);
 
-/* Disks as they are now, or were at the end of an epoch, all at one moment, each into an
- * empty file, sparse, while the guest goes on.  Returns when they are there, or it fails,
- * or wanted() says no.  0 or -errno with a line.  At most HELD_DISKS_MAX. */
+/* For store_lend.h. */
 struct store_image {
 	const char *disk; /* its name */
 	int fd;
 };
-int store_snapshot(struct store *s, const struct store_image *image, unsigned int images,
-		   bool (*wanted)(void *ctx), void *ctx, char *err, size_t err_bytes);
 
 /* The nodes are known to differ, and nobody has said which is right. */
 [[nodiscard]] bool store_is_disputed(struct store *s);

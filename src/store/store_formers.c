@@ -17,8 +17,7 @@ static bool collect(struct sending *x, unsigned int place, struct word *w, struc
 	if (ids != NULL) {
 		w->id = ids->id;
 		w->offered = ids->offered;
-		if (x->link->progress)
-			w->progress = ids->progress;
+		w->progress = ids->progress;
 		copy_mark_held(s, marks);
 	}
 	pthread_rwlock_unlock(&s->epochs.lock);

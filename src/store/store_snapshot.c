@@ -147,39 +147,6 @@ static bool was_written(struct store *s)
 	return written;
 }
 
-/* The work includes the way to the disk, where the guest's syncs would wait behind it. */
-static int rest(const struct image *i, uint64_t began_ns)
-{
-	if (sync_file_range(i->out.fd, 0, 0, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) < 0)
-		return -errno;
-	copy_rest(now_mono_ns() - began_ns);
-	return 1;
-}
-
-static int copy(struct store *s, struct image *i, bool (*wanted)(void *ctx), void *ctx,
-		char *err, size_t err_bytes)
-{
-	uint64_t busy_until_ns = 0;
-	int rc;
-
-	do {
-		const uint64_t now = now_mono_ns();
-
-		if (was_written(s))
-			busy_until_ns = now + COPY_BUSY_NS;
-		rc = snapshot_step(&s->snapshot[i->disk]);
-		if (rc == 1 && now < busy_until_ns)
-			rc = rest(i, now);
-	} while (rc == 1 && wanted(ctx));
-	if (rc == 1)
-		return set_err(err, err_bytes, -ECANCELED, "the requester has disconnected");
-	if (report_damage(s, i->disk, err, err_bytes) < 0)
-		return -EBADMSG;
-	if (rc == 0 && fsync(i->out.fd) != 0)
-		rc = -errno;
-	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s", strerror(-rc));
-}
-
 static int add_all(struct store *s, struct images *v, const struct store_image *image,
 		   unsigned int images, char *err, size_t err_bytes)
 {
@@ -205,22 +172,6 @@ static int add_all(struct store *s, struct images *v, const struct store_image *
 			set_err(err, err_bytes, rc, "the disks lack the guest's last writes: %s",
 				strerror(-rc));
 	}
-	return rc;
-}
-
-int store_snapshot(struct store *s, const struct store_image *image, unsigned int images,
-		   bool (*wanted)(void *ctx), void *ctx, char *err, size_t err_bytes)
-{
-	struct images v = { .ops = &disk_file_ops };
-	int rc = add_all(s, &v, image, images, err, err_bytes);
-
-	if (rc == 0)
-		rc = begin(s, &v, err, err_bytes);
-	if (rc != 0)
-		return rc;
-	for (unsigned int i = 0; rc == 0 && i < v.n; i++)
-		rc = copy(s, &v.of[i], wanted, ctx, err, err_bytes);
-	end_all(s, &v, v.n);
 	return rc;
 }
 

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "stream_frame.h"
+#include "util.h"
 
 struct stream_state {
 	uint8_t *last, *now; /* cap bytes and a block each */
@@ -131,12 +132,6 @@ size_t stream_state_pack(struct stream_state *s, struct page_packer *p,
 	return STREAM_STATE_HEAD + n;
 }
 
-static bool is_zero(const uint8_t *data, size_t bytes)
-{
-	return bytes == 0 || (data[0] == 0 &&
-			      memcmp(data, data + 1, bytes - 1) == 0);
-}
-
 /* The blocks of the records, one after the other, at `to`. */
 static int make(struct stream_state *s, const struct page_payload *payload,
 		uint8_t *to, size_t bytes)
@@ -163,7 +158,7 @@ static int make(struct stream_state *s, const struct page_payload *payload,
 	/* Every block, and nothing behind the last. */
 	if (rc < 0 || at != bytes ||
 	    (payload->records != 0 && payload->records != records) ||
-	    !is_zero(to + at, page_blocks(bytes) * REMUS_PAGE_SIZE - bytes))
+	    !is_all_zero(to + at, page_blocks(bytes) * REMUS_PAGE_SIZE - bytes))
 		return -EBADMSG;
 	return 0;
 }

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <xxhash.h>
 
-#include "util.h"
 
 #define ANYBODY "*"
 
@@ -262,9 +261,6 @@ void ticket_acceptor_on(struct ticket_acceptor *a,
 
 	memset(answer, 0, sizeof(*answer));
 	*store = bad == NULL && resigns(a, m);
-	if (bad == NULL && m->question != TICKET_RENEW && !m->knows_rosters &&
-	    a->stored.standing == TICKET_LEARNER)
-		bad = "this witness has not learnt the ticket yet";
 	if (bad != NULL)
 		refuse(answer, TICKET_REFUSED_BAD, bad);
 	else if (m->question == TICKET_PREPARE)

@@ -18,7 +18,6 @@
 
 #include "boot_ticket.h"
 #include "ticket_proposer_priv.h"
-#include "util.h"
 
 #define PAUSE_MS_FIRST 16
 #define PAUSE_MS_MAX 512
@@ -264,7 +263,6 @@ static void message_base(const struct ticket_proposer *p,
 	memset(m, 0, sizeof(*m));
 	memcpy(m->vm, p->c.vm, strnlen(p->c.vm, VM_NAME_MAX));
 	memcpy(m->from, p->c.self, strnlen(p->c.self, VM_NAME_MAX));
-	m->knows_rosters = true;
 }
 
 static void message_round(const struct ticket_proposer *p,

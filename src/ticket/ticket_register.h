@@ -123,7 +123,6 @@ struct ticket_message {
 	 * ago, and has acknowledged nothing since.  Not `parted`: it may have. */
 	bool parted;
 	uint32_t parted_ms;
-	bool knows_rosters;	 /* PREPARE, ACCEPT: the proposer is newer than version 0.3.0 */
 	struct ticket_stamp had; /* the newest that it has seen from this witness */
 	struct roster roster;	 /* ACCEPT */
 };

@@ -9,15 +9,10 @@
 #include <time.h>
 
 #include "config_value.h"
+#include "hex.h"
 
 #define MAC_BYTES 32
 #define TEXT_MAX 512
-
-static void to_hex(char *out, const uint8_t *in, size_t bytes)
-{
-	for (size_t i = 0; i < bytes; i++)
-		snprintf(out + 2 * i, 3, "%02x", in[i]);
-}
 
 int witness_auth_new(struct witness_auth *a, const char *node,
 		     const char *witness)
@@ -34,7 +29,7 @@ int witness_auth_new(struct witness_auth *a, const char *node,
 	strcpy(a->node, node);
 	strcpy(a->witness, witness);
 	a->time_ms = (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
-	to_hex(a->nonce, nonce, sizeof(nonce));
+	hex_encode(a->nonce, nonce, sizeof(nonce));
 	return 0;
 }
 
@@ -54,7 +49,7 @@ static int mac_hex(const struct witness_key *key, const char *text,
 	gnutls_hmac_deinit(h, mac);
 	if (r < 0)
 		return -EIO;
-	to_hex(out, mac, sizeof(mac));
+	hex_encode(out, mac, sizeof(mac));
 	return 0;
 }
 

@@ -9,6 +9,7 @@
 
 #include "config_value.h"
 #include "util.h"
+#include "version.h"
 #include "witness_client.h"
 
 static const char *const question_names[] = { "prepare", "accept", "renew" };
@@ -336,7 +337,7 @@ json_t *ticket_message_to_json(const struct ticket_message *m)
 		bad_sets |= json_object_set_new(o, "target",
 						json_string(m->target));
 	}
-	if (m->question != TICKET_RENEW && m->knows_rosters)
+	if (m->question != TICKET_RENEW)
 		bad_sets |= json_object_set_new(o, "had", stamp_to_json(&m->had));
 	if (m->roster.now.n > 0)
 		bad_sets |= json_object_set_new(o, "roster", roster_to_json(&m->roster));
@@ -375,7 +376,8 @@ static int round_from_json(struct ticket_message *m, const json_t *j,
 	if ((m->purpose == TICKET_FOR_FENCE) != (m->target[0] != '\0'))
 		return bad(err, err_bytes, "target",
 			   "a name for fence, and only for that");
-	m->knows_rosters = json_object_get(j, "had") != NULL;
+	if (json_object_get(j, "had") == NULL)
+		return set_err(err, err_bytes, -EBADMSG, "the sender " VERSION_TOO_OLD);
 	if (member_stamp(j, "had", &m->had, err, err_bytes) < 0)
 		return -EBADMSG;
 	return member_roster(j, "roster", &m->roster, err, err_bytes);

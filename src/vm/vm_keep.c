@@ -310,20 +310,6 @@ static void keep_epoch(struct vm *vm)
 	}
 }
 
-/* An earlier version would discard what needs NAME.retained, after a downgrade. */
-static bool refuses_last_copy(struct vm *vm)
-{
-	char err[256];
-
-	if (!vm->env.cfg->shared || vm->op.forced ||
-	    standby_may_activate(vm->standby, false, err, sizeof(err)) < 0)
-		return false;
-	vm_op_error(vm, "this checkpoint may be the last copy of the guest, and with shared "
-			"disks an earlier version of remusd would discard it: add --force to "
-			"preserve it");
-	return true;
-}
-
 /* ---- the guest runs here ---- */
 
 /* As soon as no pause is under way. */
@@ -342,23 +328,12 @@ static void proceed(struct vm *vm)
 		give_up(vm, "the guest cannot be suspended");
 }
 
-static bool refuses_shared(struct vm *vm)
-{
-	if (!vm->env.cfg->shared || vm->op.forced || !disks_hold(vm->env.disks))
-		return false;
-	vm_op_error(vm, "its disks are shared, and an earlier version of remusd would discard "
-			"the preserved guest: switch over with demote, or add --force");
-	return true;
-}
-
 static void begin_keeping(struct vm *vm)
 {
 	if (!vm_is_primary(vm)) {
 		vm_op_error(vm, "the role changed meanwhile: see 'remusctl status'");
 		return;
 	}
-	if (refuses_shared(vm))
-		return;
 	vm->keep_protects = primary_wants_backup(vm->primary);
 	vm->keep_step = KEEP_WAITS;
 	vm_set_phase(vm, VM_KEEPING);
@@ -368,11 +343,9 @@ static void begin_keeping(struct vm *vm)
 void vm_keep(struct vm *vm)
 {
 	if (vm_is_primary(vm)) {
-		if (!refuses_shared(vm))
-			vm_unmap_before_keep(vm, begin_keeping);
+		vm_unmap_before_keep(vm, begin_keeping);
 	} else if (vm_is_backup(vm)) {
-		if (!refuses_last_copy(vm))
-			keep_epoch(vm);
+		keep_epoch(vm);
 	} else if (vm_is_preparing(vm)) {
 		keep_nothing(vm, NOTHING_KNOWN); /* what was kept still is */
 	} else if (vm_has_failed(vm)) {

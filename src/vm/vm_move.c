@@ -12,7 +12,6 @@
 #include "conn.h"
 #include "env_calls.h"
 #include "frame_queue.h"
-#include "handshake.h"
 #include "peer_ask.h"
 #include "util.h"
 #include "vm_input.h"
@@ -38,7 +37,6 @@ struct move {
 	struct ipc_request *req; /* NULL: the other node was asked */
 	uint64_t generation, epoch; /* that it ended at */
 	uint64_t began_ns;
-	bool forwards;		   /* the peer knows WIRE_INPUT */
 	struct frame_queue *input; /* to */
 	struct loop_timer linger;
 };
@@ -70,7 +68,7 @@ static void finish(struct move *m)
 			"took_us", (json_int_t)((now_mono_ns() - m->began_ns) / 1000)));
 	end_command(m);
 	m->step = MOVE_LINGERS;
-	if (!m->forwards || loop_timer_set(&m->linger, vm->env.loop, QB_LOOP_MED,
+	if (loop_timer_set(&m->linger, vm->env.loop, QB_LOOP_MED,
 					   LINGER_MS * NS_PER_MS, vm, on_lingered) < 0)
 		vm_move_free(vm);
 }
@@ -221,7 +219,7 @@ static void start(struct move *m, const struct wire_handover *h)
 
 static void say_hello(const struct vm *vm, struct conn *c, enum wire_role role, bool asks)
 {
-	peer_send_hello(&vm->env, c, role, VM_MOVE_CAPABILITY | HANDSHAKE_CAP_NETWORK, asks);
+	peer_send_hello(&vm->env, c, role, VM_MOVE_CAPABILITY, asks);
 }
 
 static bool is_hello(const struct vm *vm, unsigned int type, const uint8_t *payload, size_t len,
@@ -244,30 +242,17 @@ static void ready(struct move *m)
 		fail(m, "%s has no complete replica of the guest yet", env_self(&m->vm->env)->name);
 }
 
-static void tell_older(struct move *m)
-{
-	const char *name = name_of(m->vm), *peer = peer_of(m->vm);
-	const char *self = env_self(&m->vm->env)->name;
-
-	fail(m,
-	     "the remusd on %s is of an older version: run 'remusctl demote %s' on %s, then "
-	     "'remusctl activate %s' on %s", peer, name, m->from ? self : peer, name,
-	     m->from ? peer : self);
-}
-
 static void got_hello(struct move *m, unsigned int type, const uint8_t *payload, size_t len)
 {
 	struct wire_refuse r = { 0 };
 	struct wire_hello h;
 
 	m->greets = false;
-	m->forwards = is_hello(m->vm, type, payload, len, &h) &&
-		      (h.capabilities & HANDSHAKE_CAP_NETWORK) != 0;
 	if (type == WIRE_REFUSE && wire_get_refuse(payload, len, &r) == 0 &&
 	    r.code == WIRE_REFUSE_BUSY)
 		fail(m, "%s: %s", peer_of(m->vm), r.text);
 	else if (!is_hello(m->vm, type, payload, len, &h))
-		tell_older(m);
+		fail(m, "the remusd on %s does not take part in a move: see its log", peer_of(m->vm));
 	else if (h.role != (m->from ? WIRE_ROLE_BACKUP : WIRE_ROLE_PRIMARY))
 		fail(m, "%s is not the %s of %s", peer_of(m->vm), m->from ? "backup" : "primary",
 		     name_of(m->vm));
@@ -434,7 +419,6 @@ bool vm_move_heard(void *ctx, struct conn *c, unsigned int type, const uint8_t *
 		return true;
 	}
 	vm->move->conn = c;
-	vm->move->forwards = (h.capabilities & HANDSHAKE_CAP_NETWORK) != 0;
 	say_hello(vm, c, vm->move->from ? WIRE_ROLE_PRIMARY : WIRE_ROLE_BACKUP, false);
 	return true;
 }
@@ -446,7 +430,7 @@ bool vm_move_diverts(void *ctx)
 	const struct vm *vm = ctx;
 	const struct move *m = vm->move;
 
-	return m != NULL && m->from && m->forwards && m->conn != NULL && !m->greets &&
+	return m != NULL && m->from && m->conn != NULL && !m->greets &&
 	       (!vm_is_primary(vm) || primary_guest_is_leaving(vm->primary));
 }
 

@@ -28,7 +28,7 @@ struct conn;
 struct ipc_request;
 struct vm;
 
-/* In HELLO's capabilities, of these connections alone; an older peer refuses them. */
+/* In HELLO's capabilities, of these connections alone. */
 #define VM_MOVE_CAPABILITY 0x400u
 
 /* The command; answered when the guest runs at the other node, or does not.  `req` may be NULL. */

@@ -50,7 +50,7 @@ static void leave_if_stranded(struct vm *vm)
 	bool wanted = n->wants_move;
 	char resource[128];
 
-	if (primary_may_hand_over(vm->primary, 0))
+	if (primary_may_hand_over(vm->primary))
 		backup = STRANDED_FIT;
 	else if (primary_handover_obstacle(vm->primary)[0] != '\0')
 		backup = STRANDED_UNFIT;

@@ -116,8 +116,6 @@ void vm_parted(void *ctx, enum standby_parting how)
 		vm_watch_peer_left(vm);
 		vm_source_peer_left(vm);
 	}
-	if (how == STANDBY_LEFT && standby_misses_last_writes(vm->standby))
-		vm_older_note(vm);
 	if (is_wanted(vm))
 		happens(vm, events[how]);
 }

@@ -57,8 +57,6 @@ class Host:
             f"name = {self.name}", f"listen = {address}", "state_dir = /var/lib/remus/witness",
             f"key_file = {self.lab.witness_key}", "cluster = lab",
             *(f"node = {name} {i + 1}" for i, name in enumerate(HOSTS)), ""]))
-        self.spawn("remus-witness", "--init", "--config", self.witness_conf,
-                   stdout=subprocess.DEVNULL).wait()
         self.start_witness()
 
     def start_witness(self):

@@ -19,4 +19,4 @@ AGENT_SH = \
 TESTS += $(AGENT_SH)
 EXTRA_DIST += $(AGENT_SH) tests/agents/cluster_stubs.sh tests/agents/stage.sh \
 	tests/agents/record_stored.sh tests/agents/stand_in.py \
-	tests/agents/with_release tests/agents/with_systemd.sh
+	tests/agents/with_systemd.sh

@@ -513,7 +513,7 @@ is "beta's generation" "$(status beta generation)" $((generation + 1))
 
 begin "a planned end is no failure, and leaves nobody behind"
 : >"$STUBS/calls"
-watcher=$(host_exec alpha cat /run/remus/$VM.watcher)
+watcher=$(host_exec alpha sed -n 's/^watcher=//p' /run/remus/$VM.agent)
 host_exec alpha kill -s 0 "$watcher"
 notify beta pre stop alpha
 expect $OK alpha stop

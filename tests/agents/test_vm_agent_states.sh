@@ -30,6 +30,8 @@ canned() {
 	witnesses=${WITNESSES:-none}
 	disks=${DISKS:-none}
 	unfit=${UNFIT:-}
+	unfit_kind=${UNFIT:+takeover}
+	unfit_node=${UNFIT:+beta}
 	verify_state=${VERIFY_STATE:-none}
 	verify_completed_at=${VERIFY_AT:-0}
 	verify_result=repaired

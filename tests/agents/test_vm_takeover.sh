@@ -100,7 +100,7 @@ hindered=vm2 plan clone >"$STUBS/plan"
 ticket=$(stub_config remus-vm1-ticket)
 echo "$(status beta generation) alone(alpha)" >"$STUBS/config/remus-vm1-ticket"
 stays "its epoch is stale"
-host_exec beta test ! -e /run/remus/vm1.not-demoted || wrong "it awaits a promotion"
+! host_exec beta grep -q ^promotion= /run/remus/vm1.agent || wrong "it awaits a promotion"
 echo "$ticket" >"$STUBS/config/remus-vm1-ticket"
 
 begin "one VM's notification resumes both, each with its own parameters"

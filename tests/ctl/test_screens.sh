@@ -108,6 +108,5 @@ completes 'console' remusctl help con
 completes 'vm1' remusctl --config-dir "$dir/a" estimate --link 1000 vm
 completes 'compression=' remusctl set vm1 c
 completes '' remusctl list v
-completes 'behind boot' remusctl decide b
 completes 'doctor' remusctl doc
 completes '' remusctl --config-dir "$dir/a" doctor v

@@ -55,7 +55,6 @@ HARMLESS = {
     "import": [Form(3, "/dev/null", "it is empty")],
     "metrics": [Form(10, "")],
     "report": [Form(5, "{vm}")],
-    "decide": [Form(5, "behind self=beta 'ticket=2 none' 'cluster=3 alone(alpha)'")],
     "version": [Form(2, "")],
     "help": [Form(2, "")],
 }

@@ -305,7 +305,6 @@ begin_real() {
 	vm = web alpha beta
 	probe = web tcp:127.0.0.1:$3
 	END
-	"$build/fence/remus-witness" --config "$DIR/$1.conf" --init
 	"$build/fence/remus-witness" --config "$DIR/$1.conf" --foreground \
 		2>"$DIR/$1.err" &
 	PID[$1]=$!
@@ -331,14 +330,16 @@ begin_real w2 "$p2" "$service"
 # refuses one that it has accepted, and a round may have to be repeated.
 BALLOT=0
 change() {
-	local ballot
+	local ballot promise had='"had":{"id":"0000000000000000","standing":"learner",
+		"accepted":{"n":0,"proposer":"0000000000000000"}}'
 	BALLOT=$((BALLOT + 1))
 	ballot="\"ballot\":{\"n\":$BALLOT,\"proposer\":\"0000000000000001\"}"
-	ask "$1" "$2" /v1/ticket "{\"question\":\"prepare\",\"vm\":\"web\",
-		\"from\":\"$2\",\"purpose\":\"$3\",\"target\":\"\",$ballot}" |
-		has '"promise"' || return 1
+	promise=$(ask "$1" "$2" /v1/ticket "{\"question\":\"prepare\",\"vm\":\"web\",
+		\"from\":\"$2\",\"purpose\":\"$3\",\"target\":\"\",$ballot,$had}") || return 1
+	has '"promise"' <<<"$promise" || return 1
+	had="\"had\":$(jq -c .stamp <<<"{${promise#*\{}")" # a witness that is named so gets its vote
 	ask "$1" "$2" /v1/ticket "{\"question\":\"accept\",\"vm\":\"web\",
-		\"from\":\"$2\",\"purpose\":\"$3\",\"target\":\"\",$ballot,
+		\"from\":\"$2\",\"purpose\":\"$3\",\"target\":\"\",$ballot,$had,
 		\"lease_ms\":0,\"value\":$4}" | has '"accepted"'
 }
 # report NODE ROLE STATE SERVING [TIMES]: each witness has heard it; -TIMES goes on that often

@@ -18,7 +18,7 @@ EXTRA_DIST += $(IMPORT_SH) tests/import/data tests/import/run_directory \
 tests_import_test_adopt_checks_SOURCES = tests/import/test_adopt_checks.c
 tests_import_test_adopt_checks_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)
 tests_import_test_adopt_checks_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=child_run,--wrap=links_read \
-	-Wl,--wrap=virsh,--wrap=virsh_prints,--wrap=qemu_program_probe,--wrap=node_group_call,--wrap=node_self \
+	-Wl,--wrap=virsh_qmp,--wrap=virsh_prints,--wrap=qemu_program_probe,--wrap=node_group_call,--wrap=node_self \
 	-Wl,--wrap=adopt_say,--wrap=adopt_check_writers,--wrap=adopt_note_obstacle
 tests_import_test_adopt_rivals_SOURCES = tests/import/test_adopt_rivals.c
 tests_import_test_adopt_rivals_LDADD = $(IMPORT_LIBS) $(CMOCKA_LIBS)

@@ -29,13 +29,12 @@ static int dump_rc;
 
 /* ---- the world ---- */
 
-char *__wrap_virsh(const char *const *args, char *err, size_t err_bytes)
+int __wrap_virsh_qmp(const char *uuid, const char *command, int fd, json_t **value, char *err,
+		     size_t err_bytes)
 {
-	char *reply;
-
-	assert_true(asprintf(&reply, "{\"return\": %s}",
-			     strstr(args[2], "query-migrate") != NULL ? migration : jobs) > 0);
-	return reply;
+	*value = json_loads(strstr(command, "query-migrate") != NULL ? migration : jobs, 0, NULL);
+	assert_non_null(*value);
+	return 0;
 }
 
 int __wrap_virsh_prints(const char *const *args, const char *text, char *err, size_t err_bytes)

@@ -67,7 +67,7 @@ saved() {
 	local name=$1 file=$2
 
 	"$ctl" import - "${@:3}" <"$file" 2>/dev/null | tail -n +2 >"$dir/want"
-	for code in UTF-16 UTF-16LE UTF-16BE; do
+	for code in UTF-16 UTF-32; do
 		iconv -f UTF-8 -t "$code" "$file" >"$dir/$name.$code"
 	done
 	sed 's/$/\r/' "$file" >"$dir/$name.crlf"

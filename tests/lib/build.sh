@@ -17,7 +17,7 @@
 #                           RELEASE_OPTIMIZATION: another than -O2
 #                           RELEASE_EXTRAS=with: the witness also before 0.2.0
 
-# The releases that this version must work with.  Version 0.1.0:
+# The releases whose stored data this version must open.  Version 0.1.0:
 RELEASE=6ef3218
 # Early 0.1.0, whose guests had no disks:
 FIRST_RELEASE=5c62cdf

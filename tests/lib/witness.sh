@@ -36,8 +36,6 @@ witness_begin() {
 	for w in "${WITNESSES[@]}"; do
 		witness_host "$w"
 		witness_define "$w" "$@"
-		host_exec "$w" remus-witness --init \
-			--config /etc/remus/remus-witness.conf
 		witness_start "$w"
 	done
 }

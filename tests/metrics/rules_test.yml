@@ -157,7 +157,7 @@ tests:
     input_series:
       - series: 'remus_memory_mismatches_total{vm="web",node="alpha"}'
         values: '0x9 1x200'
-      - series: 'remus_memory_audit{vm="db",node="alpha",remus_memory_audit="unsupported"}'
+      - series: 'remus_memory_audit{vm="db",node="alpha",remus_memory_audit="failing"}'
         values: '1x200'
       - series: 'remus_memory_audit{vm="web",node="alpha",remus_memory_audit="on"}'
         values: '1x200'
@@ -180,7 +180,7 @@ tests:
       - alertname: RemusMemoryNotAudited
         eval_time: 61m
         exp_alerts:
-          - exp_labels: {vm: db, node: alpha, remus_memory_audit: unsupported, severity: warning}
+          - exp_labels: {vm: db, node: alpha, remus_memory_audit: failing, severity: warning}
             exp_annotations:
               summary: The backup's memory of db is not checked
               description: On alpha, 'remusctl status db' says why.

@@ -65,7 +65,6 @@ TESTS += $(PAIR_SH)
 
 EXTRA_DIST += $(PAIR_SH) \
 	tests/pair/apply_lab.sh \
-	tests/pair/changes_with_release.sh \
 	tests/pair/forbid_syscall.py \
 	tests/pair/hook.sh \
 	tests/pair/own_sendmail.sh \
@@ -74,4 +73,5 @@ EXTRA_DIST += $(PAIR_SH) \
 	tests/pair/two_nodes.sh \
 	tests/pair/witnesses.sh \
 	tests/pair/witnesses_stored.sh \
+	tests/pair/too_old.sh \
 	tests/pair/witnesses_with_release.sh

@@ -34,7 +34,7 @@ refuses a "name 'vm2' does not match" apply vm1 "$dir/wanted"
 
 echo "-- a stopped VM gets everything at once, however the file was saved"
 chmod 640 "$dir/b/vm1.conf"
-wanted '/^memory/s/2M/4M/; s/small/kl\xe4glich/; s/$/\r/'
+wanted '/^memory/s/2M/4M/; s/small/kl\xc3\xa4glich/; s/$/\r/'
 does a apply vm1 "$dir/wanted"
 both_have vm1.conf "$dir/wanted"
 [ "$(stat -c %a "$dir/b/vm1.conf")" = 640 ] || fail "the mode has changed"

@@ -24,7 +24,6 @@ ip link set lo up
 for w in w1 w2 w3; do
 	printf '%s\n' "name = $w" "listen = 192.0.2.1:707${w#w}" "state_dir = $dir/$w" \
 		"key_file = $dir/key" "node = a" "node = b" "vm = vm1 a b" >"$dir/$w.conf"
-	"$witness" --init -c "$dir/$w.conf" >/dev/null
 	begin_witness $w
 	echo "witness = $w http://192.0.2.1:707${w#w}" | tee -a "$dir"/{a,b}/vm1.conf >/dev/null
 done
@@ -70,7 +69,6 @@ done
 fails_by "b: witnesses: no majority of them responds*"
 for w in w1 w2 w3; do
 	rm -r "${dir:?}/$w"
-	"$witness" --init -c "$dir/$w.conf" >/dev/null
 	begin_witness $w
 done
 eventually "w1 has the ticket" grep -q '"protected"' "$dir/w1/vm1.register"

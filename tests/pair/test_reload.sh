@@ -58,9 +58,10 @@ row b "next boot  *kernel: (none) -> /bin/sh"
 printf 'kernel = /bin/sh\nappend = caf\xc3\xa9\n' >>"$conf"
 row b 'append: (none) here, caf\\xc3\\xa9 on a'
 
-echo "- a value that is not UTF-8 is no obstacle"
+echo "- a value that is not UTF-8 is refused by its cause"
 sed -i 's/caf\xc3\xa9/caf\xe9/' "$conf"
-reload_says a "append: (none) -> caf? (at the next boot)"
+reload_says a "$conf:$(wc -l <"$conf"): the line is not valid UTF-8"
+sed -i 's/caf\xe9/caf\xc3\xa9/' "$conf"
 
 echo "- a bad file changes nothing"
 sed -i 's/^interval.*/interval = 40ms/' "$conf"

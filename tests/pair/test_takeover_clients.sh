@@ -31,7 +31,6 @@ for w in w1 w2 w3; do
 	vm = vm1 a b
 	probe = vm1 command:/bin/false
 	END
-	"$witness" --init -c "$dir/$w.conf"
 	begin_witness $w
 	for n in a b; do
 		echo "witness = $w http://198.51.100.1:707${w#w}" >>"$dir/$n/vm1.conf"

@@ -12,11 +12,11 @@ trap 'chmod -R u+w "$dir"; rm -rf "$dir"' EXIT # distcheck's source is read-only
 # ---- as systemd sees them ----
 
 mkdir "$dir/bin"
-for program in remusd remusctl remus-libvirt remus-witness remus-qdevice; do
+for program in remusd remusctl remus-node remus-libvirt remus-witness remus-qdevice; do
 	ln -s /bin/true "$dir/bin/$program"
 done
 cp "$src/src/remusd-unit" "$dir/bin"
-for unit in "$src"/src/*.service.in "$src"/src/{ctl,libvirt}/*.service.in \
+for unit in "$src"/src/*.service.in "$src"/src/{service,libvirt}/*.service.in \
 	"$src"/fence/*/*.service.in; do
 	name=$(basename "$unit" .in)
 	sed -e "s|@sbindir@|$dir/bin|g" -e "s|@bindir@|$dir/bin|g" \
@@ -63,8 +63,7 @@ stopping() {
 	#!/bin/sh
 	shift 2 # -t SECONDS
 	echo "\$*" >>"$dir/asked"
-	case " $3 " in *" \$1 "*) echo "too old" >&2; exit 1 ;; esac
-	[ "\$1" != status ] || printf '%s\n' "remus_role='backup'" "remus_state='syncing'"
+	case " $3 " in *" \$1 "*) echo refused >&2; exit 1 ;; esac
 	END
 	printf '#!/bin/sh\necho "7 remusd@x.service %s running"\n' "$1" >"$dir/bin/systemctl"
 	chmod +x "$dir/bin/remusctl" "$dir/bin/systemctl"
@@ -79,7 +78,6 @@ expect_stop() { # what is meant, what is asked, the three of stopping()
 		complain "remusd@.service, $1: asks '$asked', not '$2'"
 }
 expect_stop "a restart" "keep --force x;" restart 7 ""
-expect_stop "a restart of an old, empty backup" "keep --force x;status --shell x;" restart 7 "keep"
 expect_stop "a stop" "demote x;" stop 7 ""
 expect_stop "a stop without a backup" "demote x;demote --end x;" stop 7 "demote"
 expect_stop "it ended by itself" "" stop "" ""

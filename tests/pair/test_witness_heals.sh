@@ -46,13 +46,12 @@ witness_up w1 w2 w3
 boot_protected
 await votes a w1 w2 w3
 
-echo "reinstalled, with and without --init"
+echo "reinstalled, with and without a list of VMs"
 for w in w1 w2; do
 	id=$(id_of $w)
 	reinstall $w
 	if [ $w = w2 ]; then
 		printf '%s\n' "node = a" "node = b" "vm = vm1 a b" >>"$dir/w2.conf"
-		"$witness" --init -c "$dir/w2.conf"
 	fi
 	witness_up $w
 	await has_new_seat $w "$id"

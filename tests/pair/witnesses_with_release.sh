@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Nodes and witnesses of the last release are upgraded one by one, and each mix fails over.
 # shellcheck source=tests/pair/installed.sh
-. "$(dirname "$0")/installed.sh" LAST_RELEASE
+. "$(dirname "$0")/installed.sh" RELEASE_0_5
 # shellcheck source=tests/pair/two_nodes.sh
 . "$(dirname "$0")/two_nodes.sh"
 # shellcheck source=tests/pair/witnesses.sh
@@ -23,7 +23,6 @@ upgrade_witness() {
 use_witnesses
 for w in w1 w2 w3; do
 	printf '%s\n' "node = a" "node = b" "vm = vm1 a b" >>"$dir/$w.conf"
-	"$old/remus-witness" --init -c "$dir/$w.conf"
 	witness=$old/remus-witness witness_up $w
 done
 remusd=$old/remusd boot_protected

@@ -18,18 +18,6 @@ t_run "the archives and alert recipients of each release" "$SRC/tests/nodes/prom
 for commit in "${RELEASES_WITH_ARCHIVES[@]}"; do
 	t_run "the record of the agent of $commit" env RELEASE_COMMIT="$commit" "$SRC/tests/agents/record_stored.sh"
 done
-t_run "both ways, with 0.5.0" "$SRC/tests/upgrade" --release "$RELEASE_0_5"
-t_run "witnesses and nodes of 0.5.0" env RELEASE_COMMIT="$RELEASE_0_5" "$SRC/tests/pair/witnesses_with_release.sh"
-t_run "both ways, with 0.4.0" "$SRC/tests/upgrade" --release "$LAST_RELEASE"
-t_run "witnesses and nodes of 0.4.0" "$SRC/tests/pair/witnesses_with_release.sh"
-[ -n "$CHECK_LONG" ] || exit 0
-
-t_run "rollbacks with 0.4.0" "$SRC/tests/store/rollback_with_release.sh"
-t_run "both ways, with 0.3.0" "$SRC/tests/upgrade" --release "$RELEASE_0_3"
-t_run "both ways, with 0.2.0" "$SRC/tests/upgrade" --release "$RELEASE_0_2"
-t_run "witnesses and nodes of 0.2.0" env RELEASE_COMMIT="$RELEASE_0_2" "$SRC/tests/pair/witnesses_with_release.sh"
-t_run "a shutdown with the remusd of 0.2.0" "$SRC/tests/store/last_epoch_with_release.sh"
-t_run "both ways, with 0.1.0" "$SRC/tests/upgrade"
-t_run "this agent with the remusd of 0.1.0" "$SRC/tests/agents/with_release"
-t_run "live changes with the remusd of 0.1.0" "$SRC/tests/pair/changes_with_release.sh"
-t_run "both ways, with the first release" "$SRC/tests/upgrade" --release "$FIRST_RELEASE"
+t_run "both ways, with 0.5.0" "$SRC/tests/upgrade"
+t_run "witnesses and nodes of 0.5.0" "$SRC/tests/pair/witnesses_with_release.sh"
+t_run "a node with 0.4.0 is refused" "$SRC/tests/pair/too_old.sh"

@@ -160,8 +160,8 @@ void link_begin(struct node *backup)
 	struct store *p = &world.primary->s, *b = &backup->s;
 	struct word have = { .what = WORD_HAVE, .disk = world.disks };
 
-	sending = (struct link){ .store = p, .checks = true, .progress = true };
-	taking = (struct link){ .store = b, .checks = true, .progress = true };
+	sending = (struct link){ .store = p };
+	taking = (struct link){ .store = b };
 	world.backup = backup;
 	world.link = OFFERED;
 	if (!node_settle(backup))

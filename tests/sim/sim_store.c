@@ -368,7 +368,7 @@ bool disk_write(const struct node *n, unsigned int region, uint64_t value)
 		store_put(&s->open, region, value);
 	if (s->copying)
 		s->todo |= 1u << region;
-	if (s->link != NULL && s->link->streams)
+	if (s->link != NULL)
 		link_wake(s->link);
 	return true;
 }

@@ -147,7 +147,6 @@ struct disk_link {
 	struct node *node;
 	unsigned int role;
 	uint64_t memory;
-	bool streams; /* STORE_PEER_STREAMS */
 	const struct disk_link_events *events;
 	void *ctx;
 	struct messages in, out; /* as the store sees it */

@@ -179,7 +179,7 @@ static bool may_stream(const struct disk_link *l)
 {
 	const struct store *s = l->store;
 
-	return l->streams && l->c.first_sent && l->c.sent == s->epoch && s->open.mask != 0;
+	return l->c.first_sent && l->c.sent == s->epoch && s->open.mask != 0;
 }
 
 static bool send_step(struct disk_link *l)

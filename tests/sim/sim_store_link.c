@@ -216,7 +216,6 @@ int disk_link_open(struct disk_link **out, qb_loop_t *loop, const char *path,
 	l->node = n;
 	l->role = role;
 	l->memory = number & ~STORE_PEER_ALL;
-	l->streams = (number & STORE_PEER_STREAMS) != 0;
 	l->events = events;
 	l->ctx = ctx;
 	l->room = (unsigned int)rnd_in(1, 6);

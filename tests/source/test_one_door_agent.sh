@@ -27,9 +27,12 @@ only_in '\{ "[a-z]*", "end" \}|\{ "demote", "force" \}'
 
 programs=$(grep -ohE 'ARGS\("(remusctl|systemctl)", "[a-z]*"|ARGS\("[^"]*"' "${files[@]}" |
 	tr -d '",' | cut -d '(' -f 2 | LC_ALL=C sort -u | paste -sd ,)
-[ "$programs" = "/bin/sh,attrd_updater,cibadmin,crm_attribute,crm_mon,crm_node,crm_resource,\
-crm_simulate,remus-witness,remusctl check,remusctl serve,remusctl start,remusd,\
-sh,stonith_admin,systemctl show,systemctl start" ] || complain "the agent runs: $programs"
+[ "$programs" = "/bin/sh,remus-witness,remusctl check,remusctl serve,remusctl start,remusd,\
+sh,systemctl show,systemctl start" ] || complain "the agent runs: $programs"
+! grep -wE 'PCS_[A-Z_]*|CRMSH_[A-Z]*' "${files[@]}" || complain "the agent runs a cluster shell"
+! grep -rE --include='*.[ch]' --exclude=pacemaker_tools.h \
+	'(ARGS\(|", )"(crm|crm_(attribute|diff|mon|node|resource|simulate)|cibadmin|attrd_updater|stonith_admin|pcs)",' src fence ||
+	complain "a command line for Pacemaker stands outside pacemaker_tools.h"
 
 ! sed '/^meta_data()/,/^}/d; /^[[:blank:]]*#/d' agents/vm |
 	grep -wE 'kill|pkill|killall|rm|unlink|truncate|systemctl|remusctl' ||

@@ -63,10 +63,8 @@ TESTS += $(STORE_SH)
 
 EXTRA_DIST += $(STORE_SH) \
 	tests/store/last_epoch_lab.sh \
-	tests/store/last_epoch_with_release.sh \
 	tests/store/nbd_guest.py \
 	tests/store/rollback_lab.sh \
-	tests/store/rollback_with_release.sh \
 	tests/store/storage_lab.sh \
 	tests/store/store_nbdkit.sh \
 	tests/store/old_archive.sh \

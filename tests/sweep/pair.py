@@ -95,7 +95,6 @@ class Pair:
                                f"key_file = {self.host}/witness.key",
                                "probe = vm1 command:/bin/false"])
         self.write("witness.key", os.urandom(32))
-        self.run(self.nodes[0], self.build.witness, "--init", "-c", f"{self.host}/witness")
         self.nodes[0].spawn(self.build.witness, "-f", "-c", f"{self.host}/witness")
         return ["arbiter = witness", "witness = w http://192.0.2.1:7071", "lease = 500ms",
                 f"witness_key = {self.host}/witness.key"]

@@ -276,7 +276,8 @@ tests_unit_cluster_test_decide_held_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 tests_unit_cluster_test_verdicts_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 tests_unit_cluster_test_cold_boot_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
-tests_unit_cluster_test_decide_leave_SOURCES = tests/unit/cluster/test_decide_leave.c
+tests_unit_cluster_test_decide_leave_SOURCES = tests/unit/cluster/test_decide_leave.c \
+	tests/unit/cluster/question.c
 tests_unit_cluster_test_decide_leave_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_config_test_config_disks_SOURCES = tests/unit/config/test_config_disks.c \
@@ -535,7 +536,8 @@ tests_unit_ctl_test_schedule_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
 tests_unit_ctl_test_doctor_judge_SOURCES = tests/unit/ctl/test_doctor_judge.c
 tests_unit_ctl_test_doctor_judge_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
 
-tests_unit_cluster_test_decide_SOURCES = tests/unit/cluster/test_decide.c
+tests_unit_cluster_test_decide_SOURCES = tests/unit/cluster/test_decide.c \
+	tests/unit/cluster/question.c tests/unit/cluster/question.h
 tests_unit_cluster_test_decide_LDADD = $(CLUSTER_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_ctl_test_estimate_model_SOURCES = tests/unit/ctl/test_estimate_model.c

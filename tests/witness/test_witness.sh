@@ -79,11 +79,13 @@ http() {
 }
 auth() { "$ask_bin" --head w1 "$work/key" "$@"; }
 
+had='"had":{"id":"0000000000000000","standing":"learner",
+"accepted":{"n":0,"proposer":"0000000000000000"}}'
 prepare='{"question":"prepare","vm":"web","from":"%s","target":"%s",
-"purpose":"%s","ballot":{"n":%d,"proposer":"00000000000000aa"}}'
+"purpose":"%s","ballot":{"n":%d,"proposer":"00000000000000aa"},'$had'}'
 accept='{"question":"accept","vm":"web","from":"%s","target":"",
 "purpose":"%s","ballot":{"n":%d,"proposer":"00000000000000aa"},
-"lease_ms":%d,"value":{"generation":1,"state":"alone","holder":"%s",
+'$had',"lease_ms":%d,"value":{"generation":1,"state":"alone","holder":"%s",
 "backup":""}}'
 # shellcheck disable=SC2059 # formats by name
 prepare() { printf "$prepare" "$@"; }
@@ -104,9 +106,6 @@ out=$("$witness" -c "$work/witness.conf" --check-config 2>&1) || rc=$?
 [ "$rc" -eq 2 ] || complain "--check-config of a wrong file: exit code $rc"
 expect 'a wrong file' 'witness.conf:13: unknown key' "$out"
 write_config
-"$witness" -c "$work/witness.conf" --init
-! "$witness" -c "$work/witness.conf" --init 2>/dev/null ||
-	complain 'a second --init'
 
 # ---- a service that is seen, then not ----
 touch "$work/up"
@@ -128,6 +127,8 @@ wait_until 5 promised alpha '' boot 2 || complain 'no promise'
 expect 'accept' '"accepted"' \
 	"$(ask alpha /v1/ticket "$(accept alpha boot 2 1000 alpha)")"
 has '"holder":"alpha"' <"$state_dir/web.register" || complain 'not stored'
+expect 'a node that is too old' 'by way of 0.5.0' \
+	"$(ask alpha /v1/ticket "$(prepare alpha '' boot 3 | sed 's/"had"/"has"/')")"
 expect 'beyond lease_max' 'refused-bad' \
 	"$(ask alpha /v1/ticket "$(accept alpha boot 2 1001 alpha)")"
 
@@ -272,7 +273,6 @@ if [ "$(id -u)" -eq 0 ] && unshare -m true 2>/dev/null; then
 	cat >"$work/in_small" <<-'END'
 	set -e
 	mount -t tmpfs -o size=64k none "$1/small"
-	"$2" -c "$1/witness.conf" --init
 	exec "$2" -f -c "$1/witness.conf"
 	END
 	unshare -m bash "$work/in_small" "$work" "$witness" >>"$work/log" 2>&1 &

@@ -12,6 +12,7 @@
 #include "node/node_files.h"
 #include "cluster_tool.h"
 #include "node/node_group.h"
+#include "pacemaker_tools.h"
 #include "restore.h"
 #include "ticket_json.h"
 #include "util.h"
@@ -207,9 +208,7 @@ static int have_node_offered(const char *vm, const char *self, char *why, size_t
 	int rc = cluster_open_vm(&cluster, vm, why, why_bytes);
 
 	if (rc == 0 && cluster.resource[0] != '\0')
-		rc = cluster_do(ARGS("crm_resource", "--refresh", "--resource", cluster.resource,
-				     "--node", self),
-				why, why_bytes);
+		rc = cluster_do(PCMK_REFRESH(cluster.resource, self), why, why_bytes);
 	cluster_close(&cluster);
 	return rc;
 }

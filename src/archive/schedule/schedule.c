@@ -2,7 +2,6 @@
 /* schedule.c - the command schedule; see schedule.h. */
 #include <glob.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "archive/copy_job.h"

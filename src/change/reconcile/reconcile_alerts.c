@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* reconcile_alerts.c - all nodes get the same recipients, and each tries them. */
-#include <qb/qblog.h>
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "alert_queue.h"
 #include "alert_record.h"
 #include "alert_send.h"
-#include "background.h"
-#include "log.h"
-#include "oom.h"
 #include "recipients.h"
 #include "reconcile.h"
 #include "util.h"

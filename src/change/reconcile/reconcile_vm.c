@@ -5,6 +5,7 @@
 #include "key_file.h"
 #include "node/node_key.h"
 #include "node/remote/remote.h"
+#include "pacemaker_tools.h"
 #include "reconcile.h"
 #include "util.h"
 
@@ -137,9 +138,8 @@ static int tell_pacemaker(struct job *j)
 		    !(node & cluster_nodes(c, NODES_NOT_INSTALLED)))
 			continue;
 		R_DIFFERS(r, "Pacemaker has found it not installed on %s", m->node.name);
-		if (!r->ctl.dry_run && cluster_do(ARGS("crm_resource", "--refresh", "--resource",
-						       c->resource, "--node", m->node.name),
-						  R_ERR(r)) < 0)
+		if (!r->ctl.dry_run &&
+		    cluster_do(PCMK_REFRESH(c->resource, m->node.name), R_ERR(r)) < 0)
 			return -EIO;
 	}
 	known = nodes | (cluster_nodes(c, NODES_KNOWN) & cluster_nodes(c, NODES_CONFIGURED));

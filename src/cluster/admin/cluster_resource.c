@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "cluster_tool.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 
 static void add_pair(struct text_pool *p, xmlNode *set, const char *name, const char *value)
@@ -17,8 +18,7 @@ static void add_pair(struct text_pool *p, xmlNode *set, const char *name, const 
 /* As the agent's meta-data advise them.  False: those cannot be read. */
 static bool add_operations(struct cluster *c, xmlNode *operations, const char *id)
 {
-	xmlDoc *meta = xml_parse(
-		c->query(c, ARGS("crm_resource", "--show-metadata", "ocf:remus:vm"), false, 0));
+	xmlDoc *meta = xml_parse(c->query(c, PCMK_AGENT_METADATA, false, 0));
 	struct text_pool *p = &c->cib.pool;
 
 	EACH_FOUND(action, p, meta, .path = "//action[@name!='meta-data'][@name!='validate-all']") {
@@ -72,18 +72,13 @@ int cluster_create_vm(struct cluster *c, const char *id, const char *config, con
 
 	if (clone == NULL)
 		return -EIO;
-	return cluster_do(
-		ARGS("env", pool_format(&c->cib.pool, "CIB_file=%s", file != NULL ? file : ""),
-		     "cibadmin", "--create", "--scope", "resources", "--xml-text", clone) +
-			(file != NULL ? 0 : 2),
-		err, err_bytes);
+	return cluster_do_in(file, PCMK_CREATE("resources", clone), 0, err, err_bytes);
 }
 
 int cluster_note_known(struct cluster *c, node_set nodes, char *err, size_t err_bytes)
 {
-	return cluster_do(ARGS("crm_attribute", "--type", "crm_config", "--set-name", "remus",
-			       "--name", pool_format(&c->cib.pool, "remus-%s-known", c->vm),
-			       "--update", cluster_names(c, nodes)),
+	return cluster_do(PCMK_SET_PROPERTY(pool_format(&c->cib.pool, "remus-%s-known", c->vm),
+					    cluster_names(c, nodes)),
 			  err, err_bytes);
 }
 
@@ -98,10 +93,10 @@ int cluster_note_known(struct cluster *c, node_set nodes, char *err, size_t err_
  * which the CIB would not validate. */
 static int delete_resource(const char *id, char *err, size_t err_bytes)
 {
-	int rc = cluster_do(ARGS("pcs", "resource", "delete", id), err, err_bytes);
+	int rc = cluster_do(PCS_DELETE(id), err, err_bytes);
 
 	if (rc == -ENOENT)
-		rc = cluster_do(ARGS("crm", "configure", "delete", id), err, err_bytes);
+		rc = cluster_do(CRMSH_DELETE(id), err, err_bytes);
 	if (rc != -ENOENT)
 		return rc;
 	return set_err(err, err_bytes, rc,
@@ -111,8 +106,8 @@ static int delete_resource(const char *id, char *err, size_t err_bytes)
 
 int cluster_check_remove(char *err, size_t err_bytes)
 {
-	if (cluster_do(ARGS("pcs", "--version"), err, err_bytes) != -ENOENT ||
-	    cluster_do(ARGS("crm", "--version"), err, err_bytes) != -ENOENT)
+	if (cluster_do(PCS_VERSION, err, err_bytes) != -ENOENT ||
+	    cluster_do(CRMSH_VERSION, err, err_bytes) != -ENOENT)
 		return 0;
 	return set_err(err, err_bytes, -ENOENT,
 		       "neither pcs nor crm is installed, and the VM's resource has to be deleted: "
@@ -126,13 +121,12 @@ static int delete_attributes(struct cluster *c, const char *node, const char *pr
 	struct text_pool *p = &c->cib.pool;
 
 	EACH_ITEM(name, p, xml_texts(p, cluster_document(c, DOC_CIB), q), " ")
-		if (cluster_do(ARGS("attrd_updater", "--delete", "--node", node, "--name", name),
-			       err, err_bytes) < 0)
+		if (cluster_do(PCMK_DELETE_ATTRIBUTE_ON(node, name), err, err_bytes) < 0)
 			return -EIO;
 	if (c->resource[0] == '\0')
 		return 0;
-	return cluster_do(ARGS("attrd_updater", "--delete", "--node", node, "--name",
-			       pool_format(p, "%sown-ticket", prefix), "--private"),
+	return cluster_do(PCMK_DELETE_ATTRIBUTE_ON(node, pool_format(p, "%sown-ticket", prefix),
+						   "--private"),
 			  err, err_bytes);
 }
 
@@ -144,9 +138,7 @@ int cluster_record_ticket(const char *vm, const struct ticket *t, char *why, siz
 	snprintf(name, sizeof(name), "remus-%s-ticket", vm);
 	snprintf(value, sizeof(value), "%" PRIu64 " %s", t->generation,
 		 ticket_to_str(t, text, sizeof(text)));
-	return cluster_do(ARGS("crm_attribute", "--type", "crm_config", "--set-name", "remus",
-			       "--name", name, "--update", value),
-			  why, why_bytes);
+	return cluster_do(PCMK_SET_PROPERTY(name, value), why, why_bytes);
 }
 
 int cluster_remove(struct cluster *c, char *err, size_t err_bytes)
@@ -160,8 +152,6 @@ int cluster_remove(struct cluster *c, char *err, size_t err_bytes)
 			rc = delete_attributes(c, node, prefix, err, err_bytes);
 	EACH_ITEM(name, p, cluster_texts(c, DOC_CIB, CIB_CONF "/crm_config" OF_VM, prefix), " ")
 		if (rc == 0)
-			rc = cluster_do(ARGS("crm_attribute", "--type", "crm_config", "--set-name",
-					     "remus", "--delete", "--name", name),
-					err, err_bytes);
+			rc = cluster_do(PCMK_DELETE_PROPERTY(name), err, err_bytes);
 	return rc;
 }

@@ -8,21 +8,30 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "pacemaker_tools.h"
 #include "util.h"
 
 #define TOOL_MS 120000
 #define AWAIT_POLL_NS (250 * NS_PER_MS)
 
 /* 0, -ENOENT or -EIO; `text` gets the first line that the tool prints, or why it has not run. */
-static int run_tool(const char *const *argv, char *text, size_t text_bytes)
+static int run_tool(const char *file, const char *const *argv, unsigned int timeout_ms, char *text,
+		    size_t text_bytes)
 {
-	int status = child_run(&(struct child_run){ .argv = argv,
+	char variable[PATH_MAX + 16];
+	const char *in_file[16] = { "env", variable };
+
+	snprintf(variable, sizeof(variable), "CIB_file=%s", file != NULL ? file : "");
+	for (size_t i = 0; argv[i] != NULL && i + 3 < ARRAY_LEN(in_file); i++)
+		in_file[i + 2] = argv[i];
+
+	int status = child_run(&(struct child_run){ .argv = file != NULL ? in_file : argv,
 						    .in = CHILD_NULL,
 						    .out = CHILD_CAPTURE,
 						    .err = CHILD_CAPTURE,
 						    .text = text,
 						    .text_bytes = text_bytes,
-						    .timeout_ms = TOOL_MS });
+						    .timeout_ms = timeout_ms });
 
 	if (status == W_EXITCODE(CHILD_NOT_FOUND, 0))
 		status = -ENOENT;
@@ -34,8 +43,14 @@ static int run_tool(const char *const *argv, char *text, size_t text_bytes)
 
 int cluster_do(const char *const *argv, char *err, size_t err_bytes)
 {
+	return cluster_do_in(NULL, argv, 0, err, err_bytes);
+}
+
+int cluster_do_in(const char *file, const char *const *argv, unsigned int timeout_ms, char *err,
+		  size_t err_bytes)
+{
 	char why[512] = "";
-	int rc = run_tool(argv, why, sizeof(why));
+	int rc = run_tool(file, argv, timeout_ms != 0 ? timeout_ms : TOOL_MS, why, sizeof(why));
 
 	return rc == 0 ? 0 :
 			 set_err(err, err_bytes, rc,
@@ -45,13 +60,7 @@ int cluster_do(const char *const *argv, char *err, size_t err_bytes)
 int cluster_set_meta(const char *resource, const char *name, const char *value, char *err,
 		     size_t err_bytes)
 {
-	if (value == NULL)
-		return cluster_do(ARGS("crm_resource", "--resource", resource, "--force", "--meta",
-				       "--delete-parameter", name),
-				  err, err_bytes);
-	return cluster_do(ARGS("crm_resource", "--resource", resource, "--force", "--meta",
-			       "--set-parameter", name, "--parameter-value", value),
-			  err, err_bytes);
+	return cluster_do(PCMK_SET_META(resource, name, value), err, err_bytes);
 }
 
 /* ---- reading ---- */
@@ -81,14 +90,19 @@ static int capture(struct cib *c, const char *const *argv, unsigned int timeout_
 	return status;
 }
 
-static const char *query(struct cluster *c, const char *const *argv, bool all_nodes,
-			 unsigned int timeout_s)
+const char *cib_ask(struct cib *c, const char *const *argv, unsigned int timeout_ms)
 {
 	const char *output;
 
-	(void)all_nodes; /* only an agent's environment names a node */
-	(void)capture(&c->cib, argv, timeout_s != 0 ? timeout_s * 1000 : TOOL_MS, &output);
+	(void)capture(c, argv, timeout_ms, &output);
 	return output;
+}
+
+static const char *query(struct cluster *c, const char *const *argv, bool all_nodes,
+			 unsigned int timeout_s)
+{
+	(void)all_nodes; /* only an agent's environment names a node */
+	return cib_ask(&c->cib, argv, timeout_s != 0 ? timeout_s * 1000 : TOOL_MS);
 }
 
 void cluster_open(struct cluster *c)
@@ -153,7 +167,7 @@ int cluster_check_answers(struct cluster *c, char *err, size_t err_bytes)
 
 	if (cluster_is(c, CLUSTER_STATUS_READ))
 		return 0;
-	if (run_tool(ARGS("crm_mon", "--one-shot"), why, sizeof(why)) == 0)
+	if (run_tool(NULL, PCMK_STATUS_TEXT, TOOL_MS, why, sizeof(why)) == 0)
 		strcpy(why, "no valid XML");
 	return set_err(
 		err, err_bytes, -ENOTCONN,
@@ -203,7 +217,7 @@ static int read_from(struct cib *c, const char *const *argv, unsigned int timeou
 
 int cib_read(struct cib *c, unsigned int timeout_ms, char *err, size_t err_bytes)
 {
-	return read_from(c, ARGS("cibadmin", "--query"), timeout_ms, err, err_bytes);
+	return read_from(c, PCMK_CIB, timeout_ms, err, err_bytes);
 }
 
 int cib_read_file(struct cib *c, const char *path, char *err, size_t err_bytes)
@@ -227,10 +241,8 @@ static int push_files(struct cib *c, const char *from, const char *to, const cha
 		fd = open(patch, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return set_err(err, err_bytes, -EIO, "cannot write %s: %s", to, strerror(errno));
-	r = child_run(&(struct child_run){
-		.argv = ARGS("crm_diff", "--no-version", "--original", from, "--new", to),
-		.in = CHILD_NULL,
-		.out = fd });
+	r = child_run(
+		&(struct child_run){ .argv = PCMK_DIFF(from, to), .in = CHILD_NULL, .out = fd });
 	close(fd);
 	if (r == 0)
 		return 0;
@@ -238,10 +250,8 @@ static int push_files(struct cib *c, const char *from, const char *to, const cha
 		return set_err(err, err_bytes, -EIO,
 			       "crm_diff has failed: check that it is installed");
 	if (!rehearses)
-		return cluster_do(ARGS("cibadmin", "--patch", "--xml-file", patch), err, err_bytes);
-	if (run_tool(ARGS("env", pool_format(&c->pool, "CIB_file=%s", from), "cibadmin", "--patch",
-			  "--xml-file", patch),
-		     why, sizeof(why)) == 0)
+		return cluster_do(PCMK_PATCH(patch), err, err_bytes);
+	if (run_tool(from, PCMK_PATCH(patch), TOOL_MS, why, sizeof(why)) == 0)
 		return 0;
 	return set_err(
 		err, err_bytes, -EINVAL,

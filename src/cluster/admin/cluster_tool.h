@@ -17,6 +17,11 @@
 
 /* -ENOENT: the tool is not installed. */
 int cluster_do(const char *const *argv, char *err, size_t err_bytes);
+/* The same on `file`, a copy of the CIB; NULL: on the cluster.  A timeout of 0 is the usual one. */
+int cluster_do_in(const char *file, const char *const *argv, unsigned int timeout_ms, char *err,
+		  size_t err_bytes);
+/* What a tool prints, until the next call; NULL if it fails. */
+const char *cib_ask(struct cib *c, const char *const *argv, unsigned int timeout_ms);
 /* A meta attribute of exactly this resource; NULL deletes it. */
 int cluster_set_meta(const char *resource, const char *name, const char *value, char *err,
 		     size_t err_bytes);

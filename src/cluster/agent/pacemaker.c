@@ -3,10 +3,11 @@
  * 2.1.5 to 3.0.  Its schema allows no character in an id that XML would have to escape. */
 #include "agent_priv.h"
 #include "cluster_order.h"
+#include "pacemaker_tools.h"
 
 static struct outcome delete_at(struct agent *a, const char *path)
 {
-	return agent_do(a, ARGS("cibadmin", "--delete", "--xpath", path));
+	return agent_do(a, PCMK_DELETE(path));
 }
 
 /* ---- node attributes ---- */
@@ -63,13 +64,9 @@ static struct outcome update_attribute(struct agent *a, enum topic topic, const 
 	const char *name = attribute_name(a, topic), *delay_s = topics[topic].delay_s;
 
 	if (topic >= TOPIC_UNPROTECTED && !a->facts.call.parameters.shows_statistics)
-		return agent_do(a, ARGS("attrd_updater", "-n", name, "--private",
-					text == NULL ? "-D" : "-B", text, "-d", HIDING_DELAY_S));
-	if (delay_s == NULL)
-		return agent_do(a, ARGS("attrd_updater", "-n", name, "--private",
-					text == NULL ? "-D" : "-U", text));
-	return agent_do(a, ARGS("attrd_updater", "-n", name, text == NULL ? "-D" : "-B", text, "-d",
-				delay_s));
+		return agent_do(a, PCMK_SET_HIDDEN(name, text, HIDING_DELAY_S));
+	return agent_do(a, delay_s == NULL ? PCMK_SET_PRIVATE(name, text) :
+					     PCMK_SET_ATTRIBUTE(name, text, delay_s));
 }
 
 struct outcome agent_tell(struct agent *a, const struct step *s)
@@ -78,8 +75,8 @@ struct outcome agent_tell(struct agent *a, const struct step *s)
 	struct outcome o;
 
 	if (s->nodes != 0)
-		return agent_do(a, ARGS("attrd_updater", "-n", attribute_name(a, s->topic),
-					"--private", "-U", s->text, "-N", NODE(a, s->nodes)));
+		return agent_do(a, PCMK_SET_PRIVATE_ON(NODE(a, s->nodes),
+						       attribute_name(a, s->topic), s->text));
 	if (s->topic < NOTED_TOPICS && s->text != NULL && !is_news(a, s->topic, s->text))
 		return DONE;
 	if (!deletes && s->warning != NULL)
@@ -100,8 +97,7 @@ struct outcome agent_hide_statistics(struct agent *a, __attribute__((unused)) co
 	     topic++) {
 		o = update_attribute(a, topic, NULL);
 		if (o.reply == REPLY_DONE)
-			o = agent_do(a, ARGS("attrd_updater", "-n", attribute_name(a, topic), "-Y",
-					     "-d", "0"));
+			o = agent_do(a, PCMK_SET_DELAY(attribute_name(a, topic), "0"));
 	}
 	return o;
 }
@@ -109,7 +105,7 @@ struct outcome agent_hide_statistics(struct agent *a, __attribute__((unused)) co
 struct outcome agent_refresh_attributes(struct agent *a,
 					__attribute__((unused)) const struct step *s)
 {
-	return agent_do(a, ARGS("attrd_updater", "-R"));
+	return agent_do(a, PCMK_WRITE_ATTRIBUTES);
 }
 
 /* With the ids that attrd would use. */
@@ -134,29 +130,29 @@ struct outcome agent_write_statistics(struct agent *a, __attribute__((unused)) c
 		a->statistic[topic] = NULL;
 	}
 	if (hidden[0] != '\0')
-		o = agent_do(a, ARGS("cibadmin", "--delete-all", "--force", "--xpath",
-				     FORMAT(a, "/cib/status//nvpair[false()%s]", hidden)));
+		o = agent_do(a,
+			     PCMK_DELETE_ALL(FORMAT(a, "/cib/status//nvpair[false()%s]", hidden)));
 	if (o.reply == REPLY_DONE)
 		a->record.writes_statistics = shows && is_guest(a->record.told.state);
 	if (shown[0] == '\0' || o.reply != REPLY_DONE)
 		return o;
-	return agent_do(a, ARGS("cibadmin", "--modify", "--scope", "status", "--xml-text",
-				FORMAT(a, "<instance_attributes id='%s'>%s</instance_attributes>",
-				       set, shown)));
+	return agent_do(
+		a, PCMK_MODIFY("status",
+			       FORMAT(a, "<instance_attributes id='%s'>%s</instance_attributes>",
+				      set, shown)));
 }
 
-/* Not -v: of "-v -INFINITY" crm_attribute makes the node FINITY. */
 struct outcome agent_set_score(struct agent *a, const struct step *s)
 {
 	const char *change = s->score != SCORE_NONE ?
 				     FORMAT(a, "--update=%s", agent_score_text(a->pool, s->score)) :
 				     "-D";
-	const char *const *own = ARGS("crm_attribute", "-p", change);
+	const char *const *own = PCMK_OWN_SCORE(change);
 
 	if (s->nodes != 0)
-		return agent_do(a, ARGS("attrd_updater", "-n",
-					FORMAT(a, "master-%s", a->cluster.resource), "-N",
-					NODE(a, s->nodes), change));
+		return agent_do(a,
+				PCMK_SCORE_ON(NODE(a, s->nodes),
+					      FORMAT(a, "master-%s", a->cluster.resource), change));
 	a->ops->join(a->ctx); /* a score that was begun must not come last */
 	return s->kind == STEP_BEGIN_SCORE && a->ops->spawn(a->ctx, own, SPAWN_BESIDE) > 0 ?
 		       DONE :
@@ -188,12 +184,13 @@ struct outcome agent_block(struct agent *a, const struct step *s)
 		return DONE;
 	return agent_do(
 		a,
-		ARGS("cibadmin", "--modify", "--scope", "resources", "--xml-text",
-		     FORMAT(a,
-			    "<primitive id='%s'><operations><op %s on-fail='block'><meta_attributes id='%s-meta'>"
-			    "<nvpair id='%s-former' name='remus-on-fail' value='%s'/></meta_attributes></op></operations></primitive>",
-			    a->cluster.resource, identity, own, own,
-			    former[0] != '\0' ? former : "default")));
+		PCMK_MODIFY(
+			"resources",
+			FORMAT(a,
+			       "<primitive id='%s'><operations><op %s on-fail='block'><meta_attributes id='%s-meta'>"
+			       "<nvpair id='%s-former' name='remus-on-fail' value='%s'/></meta_attributes></op></operations></primitive>",
+			       a->cluster.resource, identity, own, own,
+			       former[0] != '\0' ? former : "default")));
 }
 
 struct outcome agent_unblock(struct agent *a, const struct step *s)
@@ -212,8 +209,7 @@ struct outcome agent_unblock(struct agent *a, const struct step *s)
 	xmlUnsetProp(op, BAD_CAST "on-fail");
 	if (!same(former, "default"))
 		xml_set(a->pool, op, "on-fail", former);
-	return agent_do(a, ARGS("cibadmin", "--replace", "--xpath", place, "--xml-text",
-				xml_text(a->pool, op)));
+	return agent_do(a, PCMK_REPLACE(place, xml_text(a->pool, op)));
 }
 
 /* ---- the resource's history ---- */
@@ -233,31 +229,27 @@ struct outcome agent_clean_up(struct agent *a, const struct step *s)
 		operation = xml_word(a->pool, entry, "operation");
 		interval = xml_word(a->pool, entry, "interval");
 	}
-	return agent_do(a, ARGS("crm_resource", "--cleanup", "--resource", a->cluster.resource,
-				"--node", node, "--operation", operation, "--interval",
-				FORMAT(a, "%sms", interval)));
+	return agent_do(a, PCMK_CLEAN_UP(a->cluster.resource, node, operation,
+					 FORMAT(a, "%sms", interval)));
 }
 
 struct outcome agent_report_failure(struct agent *a, const struct step *s)
 {
-	return agent_do(a, ARGS("crm_resource", "--fail", "--resource", a->cluster.resource,
-				"--node", NODE(a, s->nodes)));
+	return agent_do(a, PCMK_FAIL(a->cluster.resource, NODE(a, s->nodes)));
 }
 
 /* For an offline node it only deletes the resource's history from the CIB (send_lrm_rsc_op() in
  * tools/crm_resource_runtime.c, 2.1.5 to 3.0).  One that has returned meanwhile is probed again. */
 struct outcome agent_refresh_lost_node(struct agent *a, const struct step *s)
 {
-	return agent_do(a, ARGS("crm_resource", "--refresh", "--resource", a->cluster.resource,
-				"--node", NODE(a, s->nodes)));
+	return agent_do(a, PCMK_REFRESH(a->cluster.resource, NODE(a, s->nodes)));
 }
 
 struct outcome agent_delete_unique_history(struct agent *a,
 					   __attribute__((unused)) const struct step *s)
 {
-	return agent_do(
-		a, ARGS("cibadmin", "--delete-all", "--force", "--xpath",
-			FORMAT(a, "//lrm_resource[starts-with(@id,'%s:')]", a->cluster.resource)));
+	return agent_do(a, PCMK_DELETE_ALL(FORMAT(a, "//lrm_resource[starts-with(@id,'%s:')]",
+						  a->cluster.resource)));
 }
 
 /* ---- the configuration ---- */
@@ -269,18 +261,13 @@ static const char *clone_id(struct agent *a, const char *resource)
 
 struct outcome agent_record_ticket(struct agent *a, const struct step *s)
 {
-	return agent_do(a, ARGS("crm_attribute", "--type", "crm_config", "--set-name", "remus",
-				"--name", FORMAT(a, "remus-%s-ticket", a->cluster.vm), "--update",
-				s->text));
+	return agent_do(a, PCMK_SET_PROPERTY(FORMAT(a, "remus-%s-ticket", a->cluster.vm), s->text));
 }
 
-/* Without --force, crm_resource would prefer the primitive. */
 static struct outcome set_option(struct agent *a, const char *clone, const char *name,
 				 const char *value)
 {
-	return agent_do(a, ARGS("crm_resource", "--resource", clone, "--force", "--meta",
-				value != NULL ? "--set-parameter" : "--delete-parameter", name,
-				value != NULL ? "--parameter-value" : NULL, value));
+	return agent_do(a, PCMK_SET_META(clone, name, value));
 }
 
 struct outcome agent_set_option(struct agent *a, const struct step *s)
@@ -313,9 +300,10 @@ struct outcome agent_constrain(struct agent *a, const struct step *s)
 
 	if (s->text == NULL)
 		return delete_at(a, FORMAT(a, "//rsc_location[@id='%s']", id));
-	return agent_do(a, ARGS("cibadmin", "--create", "--scope", "constraints", "--xml-text",
-				FORMAT(a, "<rsc_location id='%s' rsc='%s' node='%s' score='%s'/>",
-				       id, clone_id(a, resource), NODE(a, s->nodes), s->text)));
+	return agent_do(
+		a, PCMK_CREATE("constraints",
+			       FORMAT(a, "<rsc_location id='%s' rsc='%s' node='%s' score='%s'/>",
+				      id, clone_id(a, resource), NODE(a, s->nodes), s->text)));
 }
 
 struct outcome agent_end_evictions(struct agent *a, __attribute__((unused)) const struct step *s)

@@ -8,6 +8,7 @@
 #include "agent_priv.h"
 #include "cluster_tool.h"
 #include "config_value.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 
 static const char *const actions[] = {
@@ -165,11 +166,9 @@ struct outcome agent_store_parameters(struct agent *a)
 struct outcome agent_tell_parameters(struct agent *a, unsigned int parameters)
 {
 	const char *name = FORMAT(a, "remus-%s-in-force", a->cluster.resource);
+	const char *value = parameters != 0 ? list(a, parameters, "|") : NULL;
 
-	if (parameters == 0)
-		return log_failure(a, agent_do(a, ARGS("attrd_updater", "-n", name, "-D")));
-	return log_failure(a, agent_do(a, ARGS("attrd_updater", "-n", name, "-B",
-					       list(a, parameters, "|"), "-d", "0")));
+	return log_failure(a, agent_do(a, PCMK_SET_ATTRIBUTE(name, value, "0")));
 }
 
 /* ---- the call ---- */

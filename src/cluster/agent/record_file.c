@@ -3,10 +3,6 @@
  * record_file.c - struct record in NAME.agent, as lines KEY=VALUE.  The last line of a key counts.
  *
  * Hooks run beside actions, so a call writes only the members that it has changed, under a lock.
- *
- * Version 0.3.0 has the keys of `told` in this file, and a marker file for each other member.  It drops
- * the keys that it does not know.  Without the key `format` its markers are therefore read.  The four
- * that it needs after a downgrade are always written.
  */
 #include "agent_priv.h"
 #include "phases.h"
@@ -113,8 +109,6 @@ static void parse_value(struct agent *a, const struct field *f, const char *text
 {
 	int64_t n = strtoll(text, NULL, 10);
 
-	if (f->type == TIME && n >= 1000000000) /* version 0.1.0 wrote the time of day */
-		n += (int64_t)(a->ops->uptime_ms(a->ctx) / 1000) - a->ops->date_s(a->ctx);
 	if (f->type == FLAG)
 		*(bool *)to = true;
 	else if (f->type == NUMBER || f->type == TIME)
@@ -164,91 +158,12 @@ static void set(struct agent *a, struct record *r, const char *key, const char *
 			parse_value(a, f, value, (char *)r + f->offset);
 }
 
-/* ---- the markers of version 0.3.0 ---- */
-
-enum {
-	NOT_DEMOTED_MARKER,
-	HELD_MARKER,
-	PRESERVED_MARKER,
-	WATCHER_MARKER,
-	PASSING_MARKER,
-	RELOAD_MARKER
-};
-
-/* Each has the values of up to two keys; the second is the rest of its line. */
-static const char *const markers[][3] = {
-	[NOT_DEMOTED_MARKER] = { "not-demoted", "promotion_at", "promotion" },
-	[HELD_MARKER] = { "held", "refused_at", "refused" },
-	[PRESERVED_MARKER] = { "preserved", "preserved", "preserved_why" },
-	[WATCHER_MARKER] = { "watcher", "watcher", "" },
-	[PASSING_MARKER] = { "passing", "", "" },
-	[RELOAD_MARKER] = { "reload", "reload", "" },
-	{ "peer-gone", "peer_gone", "" },
-	{ "moving", "handover_at", "" },
-	{ "leaving", "stopping_at", "stopping" },
-	{ "deaf", "ignores_button", "" },
-	{ "replaced", "replaced_at", "" },
-	{ "held.circumstances", "circumstances", "" },
-	{ "held.linked", "linked_at", "" },
-	{ "held.preferred", "preferred", "" },
-	{ "held.told", "", "" },
-	{ "unfit-nodes", "", "" },
-	{ "start-log", "", "" },
-};
-
-static const char *marker_path(struct agent *a, size_t i)
-{
-	return FORMAT(a, AGENT_STATE_DIR "/%s.%s",
-		      i == RELOAD_MARKER ? a->cluster.resource : a->cluster.vm, markers[i][0]);
-}
-
-static void read_marker(struct agent *a, size_t i, const char *text, struct record *r)
-{
-	const char *rest = strchrnul(text, ' ');
-
-	set(a, r, markers[i][1], pool_part(a->pool, text, (size_t)(rest - text)));
-	set(a, r, markers[i][2], rest + strspn(rest, " "));
-	if (r->promotion_s != 0 && r->promotion == AS_BELIEVED)
-		r->promotion = NOT_DEMOTED;
-	EACH_ITEM(line, a->pool, i == PASSING_MARKER ? text : "", "\n") { /* "NODE OPERATION MS" */
-		node_set node =
-			cluster_named(&a->cluster, pool_part(a->pool, line, strcspn(line, " ")));
-
-		r->passing |= node;
-		if (node == a->facts.call.self && strchr(line, ' ') != NULL)
-			set(a, r, "passing_ms", strrchr(line, ' '));
-	}
-}
-
-/* NULL: the marker does not exist. */
-static const char *marker_text(struct agent *a, size_t i, const struct record *r)
-{
-	if (i == NOT_DEMOTED_MARKER && r->promotion != AS_BELIEVED)
-		return FORMAT(a, "%" PRId64 "%s\n", r->promotion_s,
-			      r->promotion == RESUMED ? " resumed" : "");
-	if (i == HELD_MARKER && r->hold.refusal != NO_REFUSAL)
-		return FORMAT(a, "%" PRId64 " %s\n", r->hold.refused_s,
-			      r->hold.refusal == STOP_REFUSED ? "stop" : "demote");
-	if (i == PRESERVED_MARKER && r->preserved != NOT_PRESERVED)
-		return FORMAT(a, "%s %s\n", r->preserved == GUEST_PRESERVED ? "primary" : "backup",
-			      r->preserved_why);
-	return i == WATCHER_MARKER && r->watcher != 0 ? FORMAT(a, "%" PRId64 "\n", r->watcher) :
-							NULL;
-}
-
 /* ---- the file ---- */
-
-#define FORMAT_LINE "format=2"
-
-static bool is_old(const char *text)
-{
-	return word_number(FORMAT_LINE, text) != 1;
-}
 
 /* A file that is as before leaves the record alone, with the changes that could not be written. */
 static void read_file(struct agent *a)
 {
-	const char *text = agent_text(a, FILE_RECORD), *marker;
+	const char *text = agent_text(a, FILE_RECORD);
 
 	if (text == a->record_text) /* the pool stores equal texts once */
 		return;
@@ -258,9 +173,6 @@ static void read_file(struct agent *a)
 		if (strchr(line, '=') != NULL)
 			set(a, &a->on_disk, pool_part(a->pool, line, strcspn(line, "=")),
 			    strchr(line, '=') + 1);
-	for (size_t i = 0; is_old(text) && i < ARRAY_LEN(markers); i++)
-		if ((marker = a->ops->read(a->ctx, marker_path(a, i))) != NULL)
-			read_marker(a, i, pool_trim(a->pool, marker), &a->on_disk);
 }
 
 void agent_load_record(struct agent *a)
@@ -285,7 +197,6 @@ static bool put(struct agent *a, const char *path, const char *text)
 	return rc == 0;
 }
 
-/* Markers that have lost their meaning go before the file does, which would make them count. */
 static void write_file(struct agent *a, const struct record *r)
 {
 	struct text lines = { .pool = a->pool };
@@ -296,15 +207,8 @@ static void write_file(struct agent *a, const struct record *r)
 			text_add(&lines, "", "%s=%s\n", f->key,
 				 value_text(a, f, (const char *)r + f->offset));
 	text = text_end(&lines);
-	if (text[0] != '\0')
-		a->record_is_lost =
-			!put(a, agent_path(a, FILE_RECORD), FORMAT(a, FORMAT_LINE "\n%s", text));
-	for (size_t i = 0; i < ARRAY_LEN(markers); i++)
-		if (is_old(a->record_text) ||
-		    marker_text(a, i, r) != marker_text(a, i, &a->on_disk))
-			(void)put(a, marker_path(a, i), marker_text(a, i, r)); /* it logs */
-	if (text[0] == '\0')
-		a->record_is_lost = !put(a, agent_path(a, FILE_RECORD), NULL);
+	a->record_is_lost = !put(a, agent_path(a, FILE_RECORD),
+				 text[0] != '\0' ? FORMAT(a, "format=2\n%s", text) : NULL);
 	a->record_text = agent_text(a, FILE_RECORD);
 }
 

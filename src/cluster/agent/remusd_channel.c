@@ -62,13 +62,6 @@ static void read_unfit(struct cluster *c, const json_t *status, struct remusd_st
 
 	s->unfit_kind = unfit_kind_from_str(STRING(unfit_kind));
 	s->unfit_node = cluster_named(c, STRING(unfit_node));
-	if (s->unfit_kind == UNFIT_NOT) {
-		s->unfit_kind = unfit_kind_of_old_line(s->unfit, NULL);
-		EACH_OF(node, self | s->peer)
-			if (unfit_kind_of_old_line(s->unfit, node_name_of(&c->names, node)) !=
-			    UNFIT_NOT)
-				s->unfit_node = node;
-	}
 	s->own_unfit_kind = unfit_kind_to_str(s->unfit_node == self ? s->unfit_kind : UNFIT_NOT);
 }
 
@@ -181,11 +174,8 @@ struct outcome agent_send(struct agent *a, json_t *request, int64_t timeout_s)
 {
 	json_t *reply = NULL;
 	struct outcome o = ask(a, request, timeout_s, &reply);
-	const json_t *forced = json_object_get(reply, "forced");
 
-	/* A remusd before 0.3.0 lacks the member, and has a message for nothing else. */
-	o.forced = forced != NULL ? json_is_true(forced) :
-				    json_object_get(reply, "message") != NULL;
+	o.forced = json_is_true(json_object_get(reply, "forced"));
 	o.older = json_is_true(json_object_get(reply, "older"));
 	json_decref(reply);
 	agent_forget(a);

@@ -197,8 +197,7 @@ void ra_held(struct turn *t)
 		THEN(t, ra_ask);
 		OR_ELSE(t, ra_await_answer, .timeout_s = SILENT_S);
 		THEN(t, attend_by_answer);
-	} else if (!is_within(t, hold->refused_s, LISTED_S) &&
-		   !(ra_nodes(t, NODES_WITHDRAWING) & t->self)) {
+	} else if (!is_within(t, hold->refused_s, LISTED_S)) {
 		hold->refusal = NO_REFUSAL; /* it was cleaned up */
 		THEN(t, ra_lift_refusal);
 		EXIT_HOOK(t, HOOK_OVER);

@@ -211,7 +211,6 @@ static void unblock_operation(struct turn *t)
 	bool stop = t->arg.refusal == STOP_REFUSED;
 
 	if (ra_is(t, stop ? VM_BLOCKS_STOP : VM_BLOCKS_DEMOTE) &&
-	    ra_nodes(t, NODES_WITHDRAWING) == 0 &&
 	    ra_nodes(t, stop ? NODES_STOP_FAILED : NODES_DEMOTE_FAILED) == 0)
 		STEP(t, STEP_UNBLOCK, .name = stop ? "stop" : "demote");
 }
@@ -233,7 +232,7 @@ void ra_block_stop_for_good(struct turn *t)
 /* Pacemaker fences the `nodes` then.  The stop of another one may be a refusal, or become one. */
 void ra_unblock_failed_stop(struct turn *t)
 {
-	if (t->arg.nodes != 0 && ra_is(t, VM_BLOCKS_STOP) && ra_nodes(t, NODES_WITHDRAWING) == 0 &&
+	if (t->arg.nodes != 0 && ra_is(t, VM_BLOCKS_STOP) &&
 	    (ra_nodes(t, NODES_STOP_FAILED) & ~t->arg.nodes) == 0)
 		STEP(t, STEP_UNBLOCK, .name = "stop");
 }
@@ -260,8 +259,7 @@ void ra_lift_refusal(struct turn *t)
 /* For each action that shows the instance to be managed again. */
 void ra_end_refusal(struct turn *t)
 {
-	if (!ra_has_refused(t) || !ra_is(t, CLUSTER_CIB_READ) ||
-	    (ra_nodes(t, NODES_WITHDRAWING) & t->self))
+	if (!ra_has_refused(t) || !ra_is(t, CLUSTER_CIB_READ))
 		return;
 	t->r.hold = (struct hold){ 0 };
 	THEN(t, ra_lift_refusal);

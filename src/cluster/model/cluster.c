@@ -4,8 +4,8 @@
 
 #include <stdio.h>
 
-#include "child_run.h"
 #include "config_value.h"
+#include "pacemaker_tools.h"
 
 void cluster_forget(struct cluster *c)
 {
@@ -59,7 +59,7 @@ node_set cluster_attribute(struct cluster *c, const char *owner, const char *top
 {
 	struct text_pool *p = &c->cib.pool;
 	const char *name = pool_format(p, "remus-%s-%s", owner, topic);
-	const char *output = c->query(c, ARGS("attrd_updater", "-Q", "-A", "-n", name), true, 0);
+	const char *output = c->query(c, PCMK_QUERY_ATTRIBUTE(name), true, 0);
 	node_set nodes = 0, node;
 
 	EACH_ITEM(line, p, output != NULL ? output : "", "\n") {
@@ -105,16 +105,14 @@ xmlDoc *cluster_document(struct cluster *c, enum cluster_document which)
 		[DOC_MET] = "met",
 	};
 	const char *const *const tool[CLUSTER_DOCUMENTS] = {
-		[DOC_CIB] = ARGS("cibadmin", "--query"),
-		[DOC_STATUS] = ARGS("crm_mon", "--one-shot", "--output-as=xml"),
-		[DOC_LOCATION] = ARGS("crm_resource", "--locate", "--resource", c->resource,
-				      "--output-as=xml"),
-		[DOC_FENCINGS] =
-			ARGS("stonith_admin", "--history", "*", "--verbose", "--output-as=xml"),
+		[DOC_CIB] = PCMK_CIB,
+		[DOC_STATUS] = PCMK_STATUS,
+		[DOC_LOCATION] = PCMK_LOCATE(c->resource),
+		[DOC_FENCINGS] = PCMK_FENCINGS,
 	};
 
 	if (!c->asked[which] && which == DOC_FENCINGS)
-		c->query(c, ARGS("stonith_admin", "--history", "*", "--broadcast"), false, 0);
+		c->query(c, PCMK_GATHER_FENCINGS, false, 0);
 	if (!c->asked[which])
 		c->document[which] = tool[which] != NULL ?
 					     xml_parse(c->query(c, tool[which], false, 0)) :

@@ -4,10 +4,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "child_run.h"
 #include "cluster.h"
 #include "cluster_order.h"
 #include "cluster_placement.h"
+#include "pacemaker_tools.h"
 #include "unfit_kind.h"
 
 /* A fact is a path in a document, or has a function. */
@@ -44,24 +44,18 @@ static const char *ask(struct cluster *c, const char *const *argv)
 
 static node_set members(struct cluster *c)
 {
-	return cluster_named(c, ask(c, ARGS("crm_node", "--partition")));
+	return cluster_named(c, ask(c, PCMK_PARTITION));
 }
 
-/* Agents up to 0.3.0 report no kind. */
 static node_set unfit(struct cluster *c)
 {
 	const char *line[NODES_MAX] = { NULL }, *kind[NODES_MAX] = { NULL };
 	node_set reporting = cluster_attribute(c, c->vm, "unfit", line), found = 0;
 	node_set with_kind = reporting != 0 ? cluster_attribute(c, c->vm, "unfit_kind", kind) : 0;
 
-	EACH_OF(node, reporting) {
-		int i = __builtin_ctzll(node);
-
-		if (unfit_for_switchover(node & with_kind ?
-						 unfit_kind_from_str(kind[i]) :
-						 unfit_kind_of_old_line(line[i], c->names.name[i])))
+	EACH_OF(node, reporting & with_kind)
+		if (unfit_for_switchover(unfit_kind_from_str(kind[__builtin_ctzll(node)])))
 			found |= node;
-	}
 	return found;
 }
 
@@ -120,7 +114,6 @@ static const struct place node_places[NODE_FACTS] = {
 		      "ancestor::node_state/transient_attributes//@name][@operation='monitor']"),
 	[NODES_STOP_COUNTED_ONLY] =
 		STATE(FAIL_COUNT("stop_0") " and not(" FAILED("stop") "[@rc-code='1'])"),
-	[NODES_WITHDRAWING] = STATE(HISTORY "/@op-digest='" WITHDRAWN_DIGEST "'"),
 	/* A failure that nobody has removed has a count, except for "degraded". */
 	[NODES_RELISTED] =
 		STATE(LAST_FAILURE
@@ -255,14 +248,13 @@ static uint64_t is_left_out(struct cluster *c)
 
 static uint64_t has_quorum(struct cluster *c)
 {
-	return xml_is_true(ask(c, ARGS("crm_node", "--quorum")));
+	return xml_is_true(ask(c, PCMK_QUORUM));
 }
 
 /* crm_resource applies rules and defaults, as the scheduler does. */
 static const char *meta_option(struct cluster *c, const char *name)
 {
-	return ask(c, ARGS("crm_resource", "--resource", c->resource, "--meta", "--get-parameter",
-			   name));
+	return ask(c, PCMK_GET_META(c->resource, name));
 }
 
 static uint64_t is_unmanaged(struct cluster *c)

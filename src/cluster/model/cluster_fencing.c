@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#include "child_run.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 
 #define DELAY_MS_MAX 600000
@@ -215,8 +215,7 @@ static struct fencing_wait fencing_wait_of(struct text_pool *p, xmlDoc *status)
 
 struct fencing_wait cluster_fencing_wait(struct cluster *c, unsigned int timeout_s)
 {
-	xmlDoc *status = xml_parse(
-		c->query(c, ARGS("crm_mon", "--one-shot", "--output-as=xml"), false, timeout_s));
+	xmlDoc *status = xml_parse(c->query(c, PCMK_STATUS, false, timeout_s));
 	struct fencing_wait w = fencing_wait_of(&c->cib.pool, status);
 
 	xmlFreeDoc(status);

@@ -8,8 +8,8 @@
  *
  * It has only the actions that can run.  A clone's own action is a pseudo_event without a node.
  */
-#include "child_run.h"
 #include "cluster.h"
+#include "pacemaker_tools.h"
 
 #define SCHEDULER_S 10
 #define ACTION "/*/synapse/action_set/*"
@@ -112,10 +112,7 @@ static xmlDoc *cut_out(struct text_pool *p, const char *output, const char *elem
 
 static const char *simulate(struct cluster *c)
 {
-	return c->query(c,
-			ARGS("crm_simulate", "--live-check", "--run", "--output-as=xml",
-			     "--save-graph", "/dev/stdout"),
-			false, SCHEDULER_S);
+	return c->query(c, PCMK_PLAN, false, SCHEDULER_S);
 }
 
 /* In maintenance, each entry of the history that has an interval gets a cancel, also the record of a

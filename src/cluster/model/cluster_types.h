@@ -69,10 +69,9 @@ enum node_fact {
 	NODES_MONITOR_FAILED,
 	NODES_MONITOR_COUNTED,	 /* and that failure has a fail count */
 	NODES_STOP_COUNTED_ONLY, /* a fail count has outlived its failure */
-	NODES_WITHDRAWING, /* their controller may remember a refusal that 0.4.0 has withdrawn */
-	NODES_RELISTED,	   /* a failure is over, and has no count */
-	NODES_MONITOR_PENDING, /* a recurring monitor has yet to give its first result */
-	NODES_UNMONITORED,     /* "degraded" is listed, but not the monitor that said so */
+	NODES_RELISTED,		 /* a failure is over, and has no count */
+	NODES_MONITOR_PENDING,	 /* a recurring monitor has yet to give its first result */
+	NODES_UNMONITORED,	 /* "degraded" is listed, but not the monitor that said so */
 
 	/* From the attributes that the agents report. */
 	NODES_REPORTING,
@@ -160,6 +159,5 @@ struct schedule {
 #define LISTING_INFIX AVOID_INFIX "opt-in-"
 #define HOLD_INFIX "-remus-hold-"
 #define RESTART_INFIX "-remus-restart-" /* of the set by which `remusctl restart` stops a VM */
-#define WITHDRAWN_DIGEST "remus-withdrawn"
 
 #endif

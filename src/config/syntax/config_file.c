@@ -72,8 +72,8 @@ static int take_text(const struct reading *r, char **text, size_t *bytes)
 	}
 	if (rc < 0)
 		return rc == -ENOMEM ? bad(r, rc, "out of memory") : bad(r, -EIO, "cannot read");
-	rc = config_text_decode(text, bytes, why, sizeof(why));
-	return rc < 0 ? bad(r, rc, why) : 0;
+	rc = config_text_decode(text, bytes, r->line, why, sizeof(why));
+	return rc < 0 ? bad(r, rc == -EILSEQ ? -EINVAL : rc, why) : 0;
 }
 
 static int take_lines(const struct reading *r)

@@ -14,7 +14,7 @@
  * or -errno, which ends the reading; then it has written the message. */
 typedef int config_file_fn(void *ctx, char *key, char *value);
 
-/* Reads all of `path`, whatever its line ends and encoding are (config_text.h).
+/* Reads all of `path`, in the forms that config_text.h takes.
  * *line is the number of the line being given, and that of the last one when all
  * is read; at least 1.  0, or -errno with "FILE: ..."
  * or "FILE:LINE: ..." in err.  Refused is what somebody else than root or this

@@ -32,13 +32,10 @@ static void rows_peer(FILE *f, const json_t *s)
 		v.witnesses == SEEN_LOST ? "; no majority of the witnesses answers" : "");
 }
 
-/* A remusd of version 0.1.0 reports neither version. */
 static void row_version(FILE *f, const json_t *s)
 {
 	const char *own = show_str(s, "version"), *peer = show_str(s, "peer_version");
 
-	if (json_object_get(s, "version") == NULL)
-		return;
 	if (*peer == '\0')
 		fprintf(f, "  %-10s %s\n", "version", own);
 	else if (strcmp(own, peer) == 0)
@@ -84,10 +81,7 @@ static void rows_audit(FILE *f, const json_t *s)
 	const char *limit = strcmp(audit, "partial") == 0
 				    ? "; the hypervisor's dirty log is not checked" : "";
 
-	if (strcmp(audit, "unsupported") == 0)
-		fprintf(f, "  %-10s not checked: upgrade remus-ha on %s\n", "memory",
-			show_str(s, "peer"));
-	else if (strcmp(audit, "failing") == 0)
+	if (strcmp(audit, "failing") == 0)
 		fprintf(f, "  %-10s not checked: it cannot be read, see the log\n", "memory");
 	else if ((strcmp(audit, "on") == 0 || *limit != '\0') && passes == 0)
 		fprintf(f, "  %-10s first audit running for %lld s%s\n", "memory", age_s, limit);

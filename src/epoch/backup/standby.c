@@ -473,8 +473,7 @@ static void got_refuse(struct standby *s, const uint8_t *payload, size_t len)
 /* The store holds writes of the next epoch as any others, and a takeover forgets them. */
 static void got_writes(struct standby *s, unsigned int type, const uint8_t *payload, size_t len)
 {
-	const bool is_early = !epoch_is_open(s) && type == WIRE_DISK_DATA && s->disks_taken != 0 &&
-			      (s->capabilities & HANDSHAKE_CAP_DISK_STREAM) != 0;
+	const bool is_early = !epoch_is_open(s) && type == WIRE_DISK_DATA && s->disks_taken != 0;
 	const bool good = (is_early || epoch_is_open(s)) && standby_disks_got(s, type, payload, len);
 
 	if (!is_early || !good)
@@ -801,8 +800,6 @@ void standby_status(const struct standby *s, struct vm_status *out)
 	out->link_up = s->conn != NULL;
 	if (s->conn != NULL) {
 		out->peer_version = s->peer_version.build.version;
-		if ((s->capabilities & HANDSHAKE_CAP_AUDIT) == 0)
-			out->memory_audit = AUDIT_UNSUPPORTED;
 		conn_stats(s->conn, &cs);
 		out->rtt_us = cs.rtt_us;
 		out->silence_us = cs.silence_us;

@@ -114,8 +114,6 @@ void standby_check_fitness(struct standby *s);
 void standby_tell_health(struct standby *s);
 void standby_status(const struct standby *s, struct vm_status *out);
 
-/* After STANDBY_LEFT: that primary's version keeps a guest's last writes to itself. */
-bool standby_misses_last_writes(const struct standby *s);
 
 /* The primary has a store, or may come back with one. */
 bool standby_needs_store(const struct standby *s);

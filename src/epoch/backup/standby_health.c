@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "env_calls.h"
-#include "handshake.h"
 #include "read_file.h"
 #include "standby_priv.h"
 #include "util.h"
@@ -38,8 +37,7 @@ static void tell(struct standby *s)
 	uint8_t frame[WIRE_SMALL_MAX];
 
 	m->disk_ms = (uint32_t)min_u64(disks_slow_ms(s->env->disks), UINT32_MAX);
-	if (s->conn != NULL && (s->capabilities & HANDSHAKE_CAP_HEALTH) != 0 &&
-	    conn_send(s->conn, frame, wire_put_health(frame, m)) == 0)
+	if (s->conn != NULL && conn_send(s->conn, frame, wire_put_health(frame, m)) == 0)
 		m->answers = false;
 }
 

@@ -11,8 +11,6 @@
 #include <qb/qblog.h>
 
 #include "discard.h"
-#include "env_calls.h"
-#include "handshake.h"
 #include "standby_priv.h"
 
 /* Answers to the store's requests come with this, so that they can be cancelled alone. */
@@ -89,7 +87,7 @@ static void got_last(struct standby *s, const uint8_t *payload, size_t len)
 	struct wire_last m;
 
 	if (wire_get_last(payload, len, &m) < 0 || s->last.standby != NULL || s->disks == NULL ||
-	    (s->capabilities & HANDSHAKE_CAP_LAST) == 0 || m.epoch <= s->disks_taken) {
+	    m.epoch <= s->disks_taken) {
 		standby_feed(s, CEV_DATA, false);
 		return;
 	}
@@ -114,11 +112,4 @@ bool standby_last_frame(struct standby *s, unsigned int type, const uint8_t *pay
 	    !standby_disks_got(s, type, payload, len))
 		standby_feed(s, CEV_DATA, false);
 	return true;
-}
-
-bool standby_misses_last_writes(const struct standby *s)
-{
-	return (s->capabilities & (HANDSHAKE_CAP_DISKS | HANDSHAKE_CAP_LAST)) ==
-		       HANDSHAKE_CAP_DISKS &&
-	       !s->engine.handed_over;
 }

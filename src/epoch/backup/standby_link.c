@@ -50,8 +50,8 @@ void standby_part(struct standby *s)
 	standby_proof_parted(s);
 	s->parted_ms = now_boot_ms();
 	page_view_close(&s->resync_view);
-	fitness_link_reset(&s->fitness, 0);
-	peer_config_reset(&s->env->config, 0);
+	fitness_link_reset(&s->fitness);
+	peer_config_reset(&s->env->config, false);
 }
 
 void standby_close_conn(struct standby *s)
@@ -119,8 +119,8 @@ static void adopt(struct standby *s, struct conn *c)
 	s->left = false;
 	s->health.message.answers = false;
 	standby_away_reset(s);
-	fitness_link_reset(&s->fitness, s->capabilities);
-	peer_config_reset(&s->env->config, s->capabilities);
+	fitness_link_reset(&s->fitness);
+	peer_config_reset(&s->env->config, true);
 	our_hello(s, ROLE_BACKUP, &hello);
 	match_primary(s, s->capabilities, &hello);
 	standby_feed(s, CEV_LINK_UP, true);
@@ -128,7 +128,7 @@ static void adopt(struct standby *s, struct conn *c)
 		return; /* activated meanwhile: refused */
 	standby_send_frame(s, frame, wire_put_hello(frame, &hello));
 	if (s->conn != NULL)
-		peer_version_begin(&s->peer_version, s->capabilities, c);
+		peer_version_begin(&s->peer_version, c);
 	qb_log(LOG_NOTICE, "%s: connection from %s accepted", standby_vm_name(s),
 	       conn_peer_str(c));
 	standby_disks_connect(s);
@@ -198,8 +198,6 @@ static void got_hello(struct standby *s, struct conn *c,
 	if (v == HANDSHAKE_REFUSE && r.code == WIRE_REFUSE_STALE)
 		r.code = handshake_older_code(arbiter_ticket(s->env), peer.node, peer.generation);
 	if (v == HANDSHAKE_OK)
-		s->tells_end = (peer.capabilities & HANDSHAKE_CAP_FAREWELL) != 0;
-	if (v == HANDSHAKE_OK)
 		s->capabilities = peer.capabilities;
 	if (v == HANDSHAKE_OK && not_ready != NULL) {
 		v = HANDSHAKE_REFUSE;
@@ -258,10 +256,10 @@ static void on_room(void *ctx, struct conn *c)
 		standby_disks_room(s);
 }
 
-static void on_down(void *ctx, struct conn *c, int rc, const char *why)
+static void on_down(void *ctx, struct conn *c, int, const char *why)
 {
 	struct standby *s = ctx;
-	bool left = s->left || (rc == -ESHUTDOWN && !s->tells_end);
+	bool left = s->left;
 
 	if (c == s->noting)
 		s->noting = NULL;

@@ -54,7 +54,6 @@ struct standby {
 	struct conn *conn; /* the primary's, HELLO agreed; else NULL */
 	uint64_t parted_ms;
 	struct standby_away away;
-	bool tells_end; /* that primary would (HANDSHAKE_CAP_FAREWELL) */
 	bool left;	/* and has */
 	uint32_t capabilities; /* of the newest HELLO that was acceptable */
 	struct fitness_link fitness;
@@ -110,8 +109,6 @@ void standby_discard_checkpoint(struct standby *s, const struct discard_permit *
 void standby_got_frame(struct standby *s, unsigned int type,
 		       const uint8_t *payload, size_t len);
 
-/* LOADING, and the disks are the epoch's. */
-void standby_start_guest(struct standby *s);
 
 /* ---- standby_audit.c ---- */
 

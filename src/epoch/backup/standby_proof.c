@@ -7,8 +7,6 @@
  *
  * A failed load is a failed check, on which the primary calls the handover off.
  */
-#include "env_calls.h"
-#include "handshake.h"
 #include "standby_priv.h"
 #include "util.h"
 
@@ -62,8 +60,7 @@ static void await_trial(void *data)
 
 void standby_proof_trial(struct standby *s)
 {
-	if ((s->capabilities & HANDSHAKE_CAP_TRIAL) == 0 || s->conn == NULL ||
-	    loop_timer_armed(&s->proof.trial) || is_tried(s))
+	if (s->conn == NULL || loop_timer_armed(&s->proof.trial) || is_tried(s))
 		return;
 	poll_in(s, &s->proof.trial, TRIAL_POLL_NS, await_trial);
 	tell_trial(s, false);

@@ -13,7 +13,6 @@
 
 #include "env_calls.h"
 #include "epoch_note.h"
-#include "handshake.h"
 #include "primary_priv.h"
 #include "util.h"
 
@@ -96,8 +95,7 @@ void primary_collect(struct primary *p)
 bool primary_may_be_short(const struct primary *p)
 {
 	return p->engine.link == EPOCH_LINK_STEADY && p->engine.ticket == EPOCH_TICKET_PROTECTED &&
-	       p->engine.handover == HANDOVER_NO && !primary_handing_over(p) &&
-	       (p->backup.capabilities & HANDSHAKE_CAP_SHORT) != 0;
+	       p->engine.handover == HANDOVER_NO && !primary_handing_over(p);
 }
 
 static void pause_failed(struct primary *p, int rc)
@@ -424,8 +422,7 @@ void primary_farewell(struct primary *p)
 				 .generation = primary_generation(p),
 				 .text = "the guest was stopped on purpose" };
 
-	if (uplink_ready(&p->uplink) &&
-	    (p->backup.capabilities & HANDSHAKE_CAP_FAREWELL) != 0)
+	if (uplink_ready(&p->uplink))
 		uplink_leave(&p->uplink, &r);
 }
 

@@ -115,7 +115,7 @@ void primary_send_fitness(struct primary *p);
 void primary_watch_backup(struct primary *p, bool may_leave);
 /* The backup has a checkpoint and the ticket, and reports that all its checks for a switchover
  * pass; and it has all these bits of handshake.h. */
-bool primary_may_hand_over(const struct primary *p, uint32_t capabilities);
+bool primary_may_hand_over(const struct primary *p);
 /* A connected backup has all that was visible, has loaded a checkpoint on trial, and no check on
  * either node speaks against a switchover.  The VM may still lack the votes to be "protected". */
 bool primary_could_switch_over(const struct primary *p);

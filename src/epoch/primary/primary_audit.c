@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "env_calls.h"
-#include "handshake.h"
 #include "primary_priv.h"
 #include "record_frame.h"
 #include "resting_timer.h"
@@ -87,11 +86,6 @@ static void on_due(void *data)
 	arm(p);
 }
 
-static bool backup_audits(const struct primary *p)
-{
-	return (p->backup.capabilities & HANDSHAKE_CAP_AUDIT) != 0;
-}
-
 static void begin(struct primary *p)
 {
 	struct primary_audit *a = &p->audit;
@@ -109,7 +103,7 @@ static void go_on(struct primary *p)
 {
 	struct primary_audit *a = &p->audit;
 
-	if (loop_timer_armed(&a->timer) || !backup_audits(p))
+	if (loop_timer_armed(&a->timer))
 		return;
 	if (a->view.ram == NULL)
 		begin(p);
@@ -148,7 +142,7 @@ void primary_got_audit_ack(struct primary *p, const uint8_t *payload, size_t len
 /* A backup that cannot audit would never end the doubt. */
 static bool is_in_doubt(const struct primary *p)
 {
-	return backup_audits(p) && p->audit.state.settled < p->audit.doubt_until;
+	return p->audit.state.settled < p->audit.doubt_until;
 }
 
 /* Nothing reads the guest's memory now: there is no connection. */
@@ -242,8 +236,6 @@ void primary_audit_status(const struct primary *p, struct vm_status *out)
 
 	if (a->state.slices > 0)
 		out->memory_audit_passes = a->state.settled / a->state.slices;
-	if (out->link_up && !backup_audits(p))
-		out->memory_audit = AUDIT_UNSUPPORTED;
 	if (a->view.ram == NULL)
 		return;
 	out->memory_audit = a->unreadable	     ? AUDIT_FAILING :

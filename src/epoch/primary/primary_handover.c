@@ -64,11 +64,10 @@ bool primary_handing_over(const struct primary *p)
 	return p->engine.handover != HANDOVER_NO;
 }
 
-bool primary_may_hand_over(const struct primary *p, uint32_t capabilities)
+bool primary_may_hand_over(const struct primary *p)
 {
-	return p->engine.ticket == EPOCH_TICKET_PROTECTED && p->fitness.agreed &&
-	       primary_handover_obstacle(p)[0] == '\0' &&
-	       (p->backup.capabilities & capabilities) == capabilities;
+	return p->engine.ticket == EPOCH_TICKET_PROTECTED && uplink_ready(&p->uplink) &&
+	       primary_handover_obstacle(p)[0] == '\0';
 }
 
 bool primary_could_switch_over(const struct primary *p)

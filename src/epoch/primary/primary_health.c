@@ -2,9 +2,6 @@
 /* primary_health.c - patience.h, with a clock, the link and the probes. */
 #include <stdio.h>
 
-#include <qb/qblog.h>
-
-#include "handshake.h"
 #include "primary_priv.h"
 #include "util.h"
 
@@ -120,11 +117,6 @@ static void go_on(struct primary *p)
 	then(p);
 }
 
-static bool answers_probes(const struct primary *p)
-{
-	return (p->backup.capabilities & HANDSHAKE_CAP_HEALTH) != 0;
-}
-
 /* With a full queue, the next tick tries again. */
 static void probe(struct primary *p)
 {
@@ -152,10 +144,7 @@ static void attend_probe(struct primary *p)
 		name_cause(p);
 	if (h->probed_ns != 0 || (now < h->due_ns && bound_ms(p) > 0))
 		return;
-	if (answers_probes(p))
-		probe(p);
-	else
-		admit(p);
+	probe(p);
 }
 
 static bool is_on_probation(const struct primary *p)
@@ -167,7 +156,7 @@ static void wait_for_probe(struct primary *p, uint32_t after_ms, void (*then)(st
 {
 	p->health.then = then;
 	p->health.due_ns = now_mono_ns() + after_ms * NS_PER_MS;
-	if (after_ms == 0 && answers_probes(p))
+	if (after_ms == 0)
 		probe(p);
 }
 
@@ -183,7 +172,7 @@ bool primary_health_admits(struct primary *p)
 
 bool primary_health_drains(struct primary *p, void (*then)(struct primary *p))
 {
-	if (!is_on_probation(p) || !answers_probes(p))
+	if (!is_on_probation(p))
 		return false;
 	wait_for_probe(p, 0, then);
 	return true;
@@ -206,8 +195,8 @@ static void probe_for_rescue(struct primary *p)
 {
 	const struct primary_health *h = &p->health;
 
-	if (h->probed_ns == 0 && now_mono_ns() >= h->due_ns && answers_probes(p) &&
-	    p->last.delivery == LAST_UNSENT && !primary_handing_over(p) && may_need_rescue(p))
+	if (h->probed_ns == 0 && now_mono_ns() >= h->due_ns && p->last.delivery == LAST_UNSENT &&
+	    !primary_handing_over(p) && may_need_rescue(p))
 		probe(p);
 }
 

@@ -3,8 +3,6 @@
 
 #include <errno.h>
 
-#include "env_calls.h"
-#include "handshake.h"
 #include "primary_priv.h"
 
 /* Between two turns of the loop. */
@@ -97,8 +95,6 @@ static const char *obstacle(const struct primary *p)
 		return "it was not connected";
 	if (!p->disks.planned || p->disks.direct)
 		return "its sync was not complete";
-	if ((p->backup.capabilities & HANDSHAKE_CAP_LAST) == 0)
-		return "its version cannot receive them";
 	return NULL;
 }
 

@@ -59,8 +59,8 @@ void primary_give_up_link(struct primary *p, const struct wire_refuse *refuse,
 void primary_link_down(struct primary *p)
 {
 	primary_health_forget(p);
-	fitness_link_reset(&p->fitness, 0);
-	peer_config_reset(&p->env->config, 0);
+	fitness_link_reset(&p->fitness);
+	peer_config_reset(&p->env->config, false);
 	primary_disks_disconnect(p);
 	primary_last_link_down(p);
 	primary_feed(p, EV_LINK_DOWN);
@@ -141,9 +141,9 @@ static void on_ready(void *ctx, struct conn *c, const struct wire_hello *peer)
 	conn_watch_silence(c, p->events->silent, p->ctx);
 	p->backup = *peer;
 	p->told_addresses = UINT64_MAX;
-	peer_version_begin(&p->peer_version, peer->capabilities, c);
-	fitness_link_reset(&p->fitness, peer->capabilities);
-	peer_config_reset(&p->env->config, peer->capabilities);
+	peer_version_begin(&p->peer_version, c);
+	fitness_link_reset(&p->fitness);
+	peer_config_reset(&p->env->config, true);
 	primary_send_fitness(p);
 	if (!primary_disks_connect(p, proven_epoch(p, peer)))
 		primary_begin_link(p, false);

@@ -215,7 +215,7 @@ void primary_feed(struct primary *p, enum epoch_event_type type);
 /* What the guest has written since the last collection is added to `dirty`. */
 void primary_collect_into(struct primary *p, struct page_bitmap *dirty);
 /* All that is dirty is in `todo`.  Not while the sender works on that. */
-/* The next checkpoint is neither of a sync nor of a switchover, nor for an older backup. */
+/* The next checkpoint is neither of a sync nor of a switchover. */
 bool primary_may_be_short(const struct primary *p);
 void primary_collect(struct primary *p);
 /* Who waits for a checkpoint hears how it ended. */

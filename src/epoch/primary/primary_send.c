@@ -5,7 +5,6 @@
  */
 #include <qb/qblog.h>
 
-#include "handshake.h"
 #include "primary_priv.h"
 #include "env_calls.h"
 #include "resting_timer.h"
@@ -127,8 +126,7 @@ static void tell_addresses(struct primary *p)
 	size_t len;
 
 	_Static_assert(ADDRESSES_BYTES_MAX == WIRE_ADDRESSES_MAX, "one frame has all addresses");
-	if (c == NULL || p->told_addresses == a->changes ||
-	    (p->backup.capabilities & HANDSHAKE_CAP_NETWORK) == 0)
+	if (c == NULL || p->told_addresses == a->changes)
 		return;
 	len = addresses_pack(a, frame + WIRE_HEADER_BYTES);
 	if (conn_send(c, frame, wire_put_header(frame, WIRE_ADDRESSES, len) + len) == 0)

@@ -217,7 +217,7 @@ const char *net_check_run(struct net_check *c)
 		c->unsure = true;
 	}
 	c->local = local > 0 && local == c->cards;
-	if (c->local) /* its first word is for unfit_kind_of_old_reason() */
+	if (c->local)
 		snprintf(
 			c->card[0].why, sizeof(c->card[0].why),
 			"failover: bridge %s is local to this host, so all connections would break: "

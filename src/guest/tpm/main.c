@@ -12,7 +12,6 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -34,7 +33,6 @@
 struct server {
 	struct tpm_chip chip;
 	int data_fd;		 /* -1: QEMU has not sent it yet */
-	bool replaceable;	 /* TPM_FD_MEMORY and the locker are there */
 	struct time_budget qemu; /* remusd ends a QEMU that hangs */
 };
 
@@ -140,7 +138,7 @@ static int read_command(struct server *s, uint32_t *command)
 	if (s->data_fd >= 0)
 		return -EPROTO;
 	s->data_fd = fd;
-	return s->replaceable ? jailed_send(TPM_FD_LOCKER_IN, "", 1, &fd, 1) : 0;
+	return jailed_send(TPM_FD_LOCKER_IN, "", 1, &fd, 1);
 }
 
 /* It brings a descriptor or a blob, and comes only before the guest runs.  No successor can repeat it. */
@@ -264,17 +262,12 @@ static int confine(uid_t user, char *err, size_t err_bytes)
 /* MSG_PEEK copies the descriptor, and leaves it for the next successor: unix_peek_fds() in Linux. */
 static int open_chip(struct server *s, const char *socket, const char *export)
 {
-	ssize_t n = 0;
 	char byte;
-
-	s->replaceable = fcntl(TPM_FD_LOCKER_OUT, F_GETFD) >= 0;
-	if (s->replaceable)
-		n = unix_receive(TPM_FD_LOCKER_OUT, &byte, 1, MSG_PEEK | MSG_DONTWAIT, &s->data_fd,
+	ssize_t n = unix_receive(TPM_FD_LOCKER_OUT, &byte, 1, MSG_PEEK | MSG_DONTWAIT, &s->data_fd,
 				 1, NULL);
+
 	if (n < 0 && n != -EAGAIN)
 		return (int)n;
-	if (!s->replaceable && memfd_create("remus-tpm", MFD_CLOEXEC) != TPM_FD_MEMORY)
-		return -EBADF;
 	return tpm_chip_open(&s->chip, socket, export);
 }
 

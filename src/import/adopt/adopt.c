@@ -15,6 +15,7 @@
 #include "durable_file.h"
 #include "node/remote/remote.h"
 #include "original.h"
+#include "pacemaker_tools.h"
 #include "source.h"
 #include "virsh.h"
 
@@ -51,10 +52,7 @@ static int add_resource(struct adopt *a, const char *file)
 {
 	struct text_pool *p = &a->cluster.cib.pool;
 	const char *config = pool_format(p, "config=%s", a->files.conf);
-	int rc =
-		cluster_do(ARGS("pcs", "resource", "create", a->resource, "ocf:remus:vm", config,
-				"attributes=brief", "promotable", file != NULL ? "-f" : NULL, file),
-			   ERR(a));
+	int rc = cluster_do(PCS_CREATE_VM(a->resource, config, file), ERR(a));
 
 	return rc == -ENOENT ?
 		       cluster_create_vm(&a->cluster, a->resource, a->files.conf, file, ERR(a)) :
@@ -105,7 +103,7 @@ static int try_resource(struct adopt *a)
 
 	if (fd < 0)
 		return ADOPT_FAIL(a, -errno, "%s: %s", path, strerror(errno));
-	if (child_run(&(struct child_run){ .argv = ARGS("cibadmin", "--query"), .out = fd }) != 0)
+	if (child_run(&(struct child_run){ .argv = PCMK_CIB, .out = fd }) != 0)
 		rc = ADOPT_FAIL(a, -EIO,
 				"cannot read the cluster's configuration: see 'pcs status'");
 	else

@@ -8,6 +8,7 @@
 
 #include "adopt.h"
 #include "former_cluster.h"
+#include "pacemaker_tools.h"
 #include "private_file.h"
 #include "virsh.h"
 
@@ -293,9 +294,7 @@ int adopt_former_replace(struct adopt *a)
 	if (rc == 0)
 		rc = change(a, former_retire);
 	if (rc == 0)
-		rc = cluster_do(ARGS("crm_resource", "--refresh", "--force", "--resource",
-				     a->former),
-				ERR(a));
+		rc = cluster_do(PCMK_REFRESH_ONLY(a->former), ERR(a));
 	if (rc == 0)
 		rc = former_await(a->former, FORMER_FORGOTTEN, ERR(a));
 	return rc < 0 ? rc : change(a, delete_former);

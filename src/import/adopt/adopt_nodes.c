@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* adopt_nodes.c - every node gets what the new VM needs, and nothing that it has is overwritten. */
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "adopt.h"
-#include "node/node_files.h"
 #include "change/witness_calls.h"
 #include "change/witness_cluster.h"
 #include "cluster_key.h"
 #include "cluster_tool.h"
 #include "node/remote/libvirt_domains.h"
 #include "node/remote/remote.h"
+#include "pacemaker_tools.h"
 
 #define PROBE_ID CLUSTER_PROBE_ID
 #define POLL_MS 500
@@ -43,8 +42,7 @@ static int count_silent(struct adopt *a)
 /* Pacemaker 3 may have cleaned up after the deleted resource already, and then does not know it. */
 static int forget_probe(char *err, size_t err_bytes)
 {
-	int rc = cluster_do(ARGS("crm_resource", "--refresh", "--resource", PROBE_ID), err,
-			    err_bytes);
+	int rc = cluster_do(PCMK_REFRESH_EVERYWHERE(PROBE_ID), err, err_bytes);
 	char ignored[8]; /* the first error says more */
 	struct cib c;
 
@@ -74,9 +72,7 @@ static int delete_probe(char *err, size_t err_bytes)
 			     "pcs resource cleanup " PROBE_ID " && pcs resource delete " PROBE_ID,
 			     cib_texts(&c, failed, NULL));
 	if (rc == 0)
-		rc = cluster_do(ARGS("cibadmin", "--delete", "--xpath",
-				     ("//primitive[@id='" PROBE_ID "']")),
-				err, err_bytes);
+		rc = cluster_do(PCMK_DELETE("//primitive[@id='" PROBE_ID "']"), err, err_bytes);
 	if (rc == 0 && cib_first(&c, PROBE_HISTORY, NULL) != NULL)
 		rc = forget_probe(err, err_bytes);
 	cib_free(&c);
@@ -102,9 +98,7 @@ static int start_by_probe(struct adopt *a)
 	int rc;
 
 	adopt_say(a, "starting remus-node on all nodes");
-	rc = cluster_do(ARGS("cibadmin", "--modify", "--allow-create", "--scope", "resources",
-			     "--xml-text", xml),
-			ERR(a));
+	rc = cluster_do(PCMK_MODIFY_OR_CREATE("resources", xml), ERR(a));
 	if (rc < 0)
 		return rc;
 	do

@@ -110,15 +110,17 @@ static void tell_all_notes(const struct adopt *a)
 static int choose_way(struct adopt *a)
 {
 	char *state = virsh(ARGS("domstate", a->domain.uuid), ERR(a));
-	int rc = state == NULL ? -EIO : 0;
+	int rc = 0;
 
-	if (state != NULL && strstr(state, "running") != NULL)
+	if (state == NULL)
+		return -EIO;
+	state[strcspn(state, "\n")] = '\0';
+	if (same(state, "running"))
 		a->way = a->args.reboot ? ADOPT_REBOOT : ADOPT_LIVE;
-	else if (state != NULL && strstr(state, "shut off") != NULL)
+	else if (same(state, "shut off"))
 		a->way = ADOPT_COLD;
-	else if (state != NULL)
-		rc = ADOPT_FAIL(a, -EBUSY, "the domain is %.*s: resume it, or shut it down",
-				(int)strcspn(state, "\n"), state);
+	else
+		rc = ADOPT_FAIL(a, -EBUSY, "the domain is %s: resume it, or shut it down", state);
 	free(state);
 	return rc;
 }

@@ -14,21 +14,11 @@
 /* The reply to a QMP command without arguments; NULL with a line. */
 static json_t *query(struct adopt *a, const char *name)
 {
-	char command[80], *text;
-	json_t *reply, *value;
+	char command[80];
+	json_t *value;
 
 	snprintf(command, sizeof(command), "{\"execute\":\"%s\"}", name);
-	text = virsh(ARGS("qemu-monitor-command", a->domain.uuid, command), ERR(a));
-	if (text == NULL)
-		return NULL;
-	reply = json_loads(text, 0, NULL);
-	value = json_incref(json_object_get(reply, "return"));
-	if (value == NULL)
-		(void)ADOPT_FAIL(a, -EPROTO, "libvirt's QEMU answers %s with %.*s", name,
-				 (int)strcspn(text, "\n"), text);
-	json_decref(reply);
-	free(text);
-	return value;
+	return virsh_qmp(a->domain.uuid, command, 0, &value, ERR(a)) == 0 ? value : NULL;
 }
 
 /* MigrationStatus in QEMU's qapi/migration.json; without one, there has been no migration. */

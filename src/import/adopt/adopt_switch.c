@@ -18,6 +18,7 @@
 #include "host_fit.h"
 #include "kept.h"
 #include "owner_lock.h"
+#include "pacemaker_tools.h"
 #include "private_file.h"
 #include "qemu_clock.h"
 #include "qemu_files.h"
@@ -33,7 +34,7 @@
 
 static int tell_qemu(struct adopt *a, const char *command, int fd)
 {
-	return virsh_qmp(a->domain.uuid, command, fd, "\"return\"", ERR(a));
+	return virsh_qmp(a->domain.uuid, command, fd, NULL, ERR(a));
 }
 
 /* 1, 0 or -errno. */
@@ -167,7 +168,7 @@ static int receive(struct adopt *a, struct qemu_migration *m)
 static int offer(struct adopt *a, struct qemu_migration *m, struct qemu_tail tail, int ram_fd)
 {
 	const struct vm_config *c = a->conf.cfg;
-	int rc = virsh_qmp(a->domain.uuid, QMP("query-status", ""), 0, "\"postmigrate\"", ERR(a));
+	int rc = virsh_qemu_is(a->domain.uuid, "postmigrate", ERR(a));
 
 	if (rc < 0)
 		return rc;
@@ -183,24 +184,18 @@ static int offer(struct adopt *a, struct qemu_migration *m, struct qemu_tail tai
  * cpu_physical_memory_sync_dirty_bitmap() does not reset its TLB. */
 static int may_run_while_copied(struct adopt *a)
 {
-	char *text;
-	json_t *reply;
+	json_t *version;
 	int major, rc;
 
 	if (!a->running.emulated)
 		return 1;
-	text = virsh(ARGS("qemu-monitor-command", a->domain.uuid, (QMP("query-version", ""))),
-		     ERR(a));
-	if (text == NULL)
-		return -EIO;
-	reply = json_loads(text, 0, NULL);
-	if (json_unpack(reply, "{s:{s:{s:i}}}", "return", "qemu", "major", &major) == 0)
-		rc = major >= 9;
-	else
-		rc = ADOPT_FAIL(a, -EPROTO, "QEMU does not tell its version: %.*s",
-				(int)strcspn(text, "\n"), text);
-	json_decref(reply);
-	free(text);
+	rc = virsh_qmp(a->domain.uuid, QMP("query-version", ""), 0, &version, ERR(a));
+	if (rc < 0)
+		return rc;
+	rc = json_unpack(version, "{s:{s:i}}", "qemu", "major", &major) == 0 ?
+		     major >= 9 :
+		     ADOPT_FAIL(a, -EPROTO, "QEMU does not tell its version");
+	json_decref(version);
 	return rc;
 }
 
@@ -362,8 +357,7 @@ static int leave_libvirt(struct adopt *a)
 {
 	int rc = domain_is_active(a);
 
-	if (rc > 0 && (rc = virsh_qmp(a->domain.uuid, QMP("query-status", ""), 0, "\"postmigrate\"",
-				      ERR(a))) == 0)
+	if (rc > 0 && (rc = virsh_qemu_is(a->domain.uuid, "postmigrate", ERR(a))) == 0)
 		rc = virsh_do(ARGS("destroy", a->domain.uuid), ERR(a));
 	if (rc == 0 && a->domain.uuid[0] != '\0')
 		rc = import_domain_undefine(&a->domain, ERR(a));
@@ -397,7 +391,7 @@ static int forget_score(struct adopt *a)
 	char name[sizeof(a->resource) + 8];
 
 	snprintf(name, sizeof(name), "master-%s", a->resource);
-	return cluster_do(ARGS("attrd_updater", "--delete", "--name", name), ERR(a));
+	return cluster_do(PCMK_DELETE_ATTRIBUTE(name), ERR(a));
 }
 
 static int undo(struct adopt *a)

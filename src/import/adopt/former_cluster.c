@@ -83,7 +83,7 @@ int former_undefine(const char *vm, char *err, size_t err_bytes)
 				  err_bytes);
 	if (rc <= 0)
 		return rc;
-	rc = virsh_prints(ARGS("dumpxml", uuid), "<tpm", err, err_bytes);
+	rc = virsh_has(uuid, "/domain/devices/tpm", err, err_bytes);
 	if (rc < 0)
 		return rc;
 	return virsh_do(ARGS("undefine", uuid, "--keep-nvram", rc > 0 ? "--keep-tpm" : NULL), err,

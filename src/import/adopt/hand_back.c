@@ -281,8 +281,7 @@ static void release_agent(const struct hand_back *h)
 /* Until Pacemaker has the order to stop it, the maintenance keeps it from a cold boot. */
 static int complete(struct hand_back *h)
 {
-	int rc = virsh_qmp(h->domain.uuid, "{\"execute\":\"query-status\"}", 0, "\"running\":true",
-			   ERR(h));
+	int rc = virsh_qemu_is(h->domain.uuid, "running", ERR(h));
 
 	if (rc == -EPROTO)
 		rc = virsh_do(ARGS("resume", h->domain.uuid), ERR(h));

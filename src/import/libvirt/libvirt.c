@@ -513,8 +513,7 @@ static void be_quiet(void *ctx, const char *fmt, ...)
 }
 
 /* No entity is replaced and nothing is loaded: neither XML_PARSE_NOENT nor XML_PARSE_DTDLOAD. */
-static xmlDoc *parse(const char *text, size_t bytes, const char *encoding, char *err,
-		     size_t err_bytes)
+static xmlDoc *parse(const char *text, size_t bytes, char *err, size_t err_bytes)
 {
 	xmlParserCtxt *ctx = xmlNewParserCtxt();
 	xmlDoc *doc = NULL;
@@ -523,7 +522,7 @@ static xmlDoc *parse(const char *text, size_t bytes, const char *encoding, char 
 	if (ctx == NULL)
 		return NULL;
 	xmlSetGenericErrorFunc(NULL, be_quiet);
-	doc = xmlCtxtReadMemory(ctx, text, (int)bytes, NULL, encoding, XML_PARSE_NONET |
+	doc = xmlCtxtReadMemory(ctx, text, (int)bytes, NULL, "UTF-8", XML_PARSE_NONET |
 				XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_NOCDATA);
 	e = xmlCtxtGetLastError(ctx);
 	if (doc == NULL)
@@ -601,24 +600,20 @@ static int check_size(const char *text, char *err, size_t err_bytes)
 		       tags > TAGS_MAX ? "tags" : "attributes in one element");
 }
 
-int import_libvirt(struct import_machine *m, const char *text, size_t bytes, bool utf8, char *err,
+int import_libvirt(struct import_machine *m, const char *text, size_t bytes, char *err,
 		   size_t err_bytes)
 {
-	const char *encoding = utf8 ? "UTF-8" : NULL;
 	char again[512];
 	int rc = check_size(text, err, err_bytes);
 	xmlDoc *doc;
 
 	if (rc < 0)
 		return rc;
-	doc = parse(text, bytes, encoding, err, err_bytes);
+	doc = parse(text, bytes, err, err_bytes);
 	if (doc == NULL && has_several(text))
 		return several(err, err_bytes);
 	if (doc == NULL && inner(&text, &bytes))
-		doc = parse(text, bytes, encoding, again, sizeof(again));
-	/* Letters of one byte, and no word on their encoding. */
-	if (doc == NULL && strstr(err, "not proper UTF-8") != NULL)
-		doc = parse(text, bytes, "ISO-8859-1", again, sizeof(again));
+		doc = parse(text, bytes, again, sizeof(again));
 	if (doc == NULL)
 		return -EINVAL;
 	/* Entities of its own could grow without end. */

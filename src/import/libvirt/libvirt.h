@@ -13,11 +13,11 @@
 
 #include "machine.h"
 
-/* `text`: `bytes` bytes as the file has them, but UTF-8 where `utf8`; a NUL behind them.  What
+/* `text`: `bytes` bytes of UTF-8, whatever the XML declares; a NUL behind them.  What
  * stands before and behind the XML, as a copy out of a terminal has it, is passed over.  Nothing
  * is loaded that it names.  0: `m` has the machine, or why it is refused.  -EINVAL, with "LINE:
  * ..." or "..." in `err`: it is no such XML. */
-int import_libvirt(struct import_machine *m, const char *text, size_t bytes, bool utf8, char *err,
+int import_libvirt(struct import_machine *m, const char *text, size_t bytes, char *err,
 		   size_t err_bytes);
 
 #endif

@@ -8,7 +8,6 @@
 #include "config_value.h"
 #include "machine.h"
 #include "qemu_args.h"
-#include "util.h"
 
 /* ---- text that reads the same again ---- */
 

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* doctor_cluster.c - corosync's token, Pacemaker's fencing, and whether the VMs fit the cluster. */
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "change/reconcile/reconcile.h"
 #include "change/witness_cluster.h"
 #include "cluster_guard.h"
 #include "corosync_nodes.h"
 #include "doctor_gather.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 
 static enum doctor_answer why_silent(const char *const *version)
@@ -46,8 +46,7 @@ static void check_fencing(const struct doctor *d, struct cluster *c)
 	struct cib *cib = cluster_cib(c);
 	struct doctor_fencing f = {
 		.root = d->root,
-		.answer = cib->doc != NULL ? DOCTOR_ANSWERS :
-					     why_silent(ARGS("cibadmin", "--version")),
+		.answer = cib->doc != NULL ? DOCTOR_ANSWERS : why_silent(PCMK_VERSION),
 		.enabled = !cluster_is(c, CLUSTER_NEVER_FENCES),
 		.watchdog = cib_duration_ms(cib_fencing_property(cib, "watchdog-timeout")) != 0,
 	};

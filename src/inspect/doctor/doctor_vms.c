@@ -5,7 +5,6 @@
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/utsname.h>
-#include <unistd.h>
 
 #include "command/command.h"
 #include "doctor_gather.h"
@@ -15,7 +14,6 @@
 #include "net_filter.h"
 #include "node/remote/libvirt_domains.h"
 #include "ovs_links.h"
-#include "util.h"
 
 #define AS_ROOT "run remusctl doctor as root"
 #define STATUS_MS 200

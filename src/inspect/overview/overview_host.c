@@ -4,11 +4,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "inspect/standing.h"
 #include "node/node_files.h"
 #include "change/reconcile/reconcile.h"
 #include "cluster_key.h"
 #include "config_value.h"
-#include "inspect/standing.h"
 #include "node/remote/remote.h"
 #include "overview.h"
 #include "util.h"

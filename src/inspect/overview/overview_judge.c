@@ -6,7 +6,6 @@
 #include "overview.h"
 #include "survival.h"
 #include "text_pool.h"
-#include "util.h"
 
 struct judge {
 	const struct overview_facts *f;

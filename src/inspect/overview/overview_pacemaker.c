@@ -15,6 +15,7 @@
 #include "cluster_tool.h"
 #include "cluster_view.h"
 #include "overview.h"
+#include "pacemaker_tools.h"
 #include "util.h"
 
 #define TOOL_S 5
@@ -173,8 +174,7 @@ struct pace {
 
 static struct version ask_version(struct cluster *c)
 {
-	xmlDoc *doc =
-		xml_parse(c->query(c, ARGS("cibadmin", "--query", "--no-children"), false, 0));
+	xmlDoc *doc = xml_parse(c->query(c, PCMK_CIB_ROOT, false, 0));
 	const xmlNode *root = doc != NULL ? xmlDocGetRootElement(doc) : NULL;
 	struct version v = { -1, -1 };
 

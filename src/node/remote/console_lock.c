@@ -6,7 +6,6 @@
 #include <pwd.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -51,17 +50,16 @@ static bool waits_in_line(const char *path)
 {
 	struct file_lines f = file_lines_open("/proc/net/unix");
 	bool waits = false;
-	unsigned int state;
+	char state[3];
 
 	while (!waits && file_lines_next(&f)) {
 		const char *at = strchr(f.line, '/');
 
 		waits = at != NULL && strcmp(at, path) == 0 &&
-			sscanf(f.line, "%*s %*s %*s %*s %*s %x", &state) == 1 &&
-			state == CONNECTING;
+			sscanf(f.line, "%*s %*s %*s %*s %*s %2s", state) == 1 &&
+			strtoul(state, NULL, 16) == CONNECTING;
 	}
-	file_lines_close(&f);
-	return waits;
+	return file_lines_close(&f) == 0 && waits;
 }
 
 static int await_turn(const char *path, char *err, size_t err_bytes)

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "node/node_files.h"
 #include "util.h"
 
 #define FIND_MS 3000 /* a node that hangs must not hide the others */

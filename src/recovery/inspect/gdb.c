@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <sys/time.h>
 
+#include "hex.h"
 #include "util.h"
 
 /* In the answer to `g`, in bytes: 17 registers of 8, then the flags and six segments of 4. */
@@ -214,24 +215,12 @@ int gdb_describe(struct gdb *g)
 	return rc == 0 && body[0] != 'l' && body[0] != 'm' ? -EPROTO : rc;
 }
 
-static void put_hex(char *to, const void *data, size_t bytes)
-{
-	static const char digits[] = "0123456789abcdef";
-	const uint8_t *p = data;
-
-	for (size_t i = 0; i < bytes; i++) {
-		*to++ = digits[p[i] >> 4];
-		*to++ = digits[p[i] & 15];
-	}
-	*to = '\0';
-}
-
 void gdb_set_reg(struct gdb *g, enum gdb_reg reg, uint64_t value)
 {
 	char body[32];
 	int n = snprintf(body, sizeof(body), "P%x=", (unsigned int)reg);
 
-	put_hex(body + n, &value, sizeof(value));
+	hex_encode(body + n, &value, sizeof(value));
 	queue(g, body);
 }
 
@@ -251,7 +240,7 @@ void gdb_write(struct gdb *g, uint64_t va, const void *data, size_t bytes)
 		size_t n = bytes - at < GDB_WRITE_MAX ? bytes - at : GDB_WRITE_MAX;
 		int head = snprintf(body, sizeof(body), "M%" PRIx64 ",%zx:", va + at, n);
 
-		put_hex(body + head, (const uint8_t *)data + at, n);
+		hex_encode(body + head, (const uint8_t *)data + at, n);
 		queue(g, body);
 	}
 }

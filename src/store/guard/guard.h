@@ -140,12 +140,11 @@ int guard_digest(struct guard *g, uint64_t budget);
 int guard_advance(struct guard *g);
 /* The disks get an id that the other node gives to its own too, if it can (store_last.h). */
 int guard_advance_to(struct guard *g, uint64_t id);
-/* A backup is about to adopt the lineage.  `checks`: it knows lineages at all. */
-int guard_share(struct guard *g, bool checks);
+/* A backup is about to adopt the lineage. */
+int guard_share(struct guard *g);
 /* It has. */
 int guard_shared(struct guard *g);
-/* The disks are about to be overwritten by a copy of this lineage; NULL: version 0.1.0 sends it.
- * They are marked as torn already. */
+/* The disks are about to be overwritten by a copy of this lineage.  They are marked as torn already. */
 int guard_adopt(struct guard *g, const struct lineage *l);
 /* The disks have again what they had before guard_adopt(). */
 [[nodiscard]] int guard_revert(struct guard *g, const struct disk_summary *older);

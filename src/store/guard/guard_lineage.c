@@ -194,18 +194,16 @@ int guard_advance_to(struct guard *g, uint64_t id)
 	return rc;
 }
 
-int guard_share(struct guard *g, bool checks)
+int guard_share(struct guard *g)
 {
 	struct lineage l;
 	int rc = 0;
 
 	pthread_mutex_lock(&g->lock);
 	l = g->record.lineage.family == 0 ? advanced(g, false) : g->record.lineage;
-	if (!checks || (l.flags & LINEAGE_UNORDERED) != 0)
+	if ((l.flags & LINEAGE_UNORDERED) != 0)
 		l.flags |= LINEAGE_UPGRADED;
 	l.flags &= ~(uint64_t)(LINEAGE_UNSHARED | LINEAGE_UNORDERED);
-	if (!checks)
-		l.flags |= LINEAGE_UNORDERED;
 	if (memcmp(&l, &g->record.lineage, sizeof(l)) != 0)
 		rc = set_lineage(g, &l);
 	pthread_mutex_unlock(&g->lock);
@@ -288,8 +286,7 @@ static int take_disks(struct guard *g, const struct lineage *l)
 
 int guard_adopt(struct guard *g, const struct lineage *l)
 {
-	const struct lineage unordered = { .flags = LINEAGE_UNORDERED };
-	const struct lineage adopted = as_paired(l != NULL ? *l : unordered);
+	const struct lineage adopted = as_paired(*l);
 	int rc;
 
 	pthread_mutex_lock(&g->reading);

@@ -47,7 +47,7 @@ static int put_summary(struct link *l, uint8_t *frame, unsigned int type)
 	struct disk_summary ours;
 
 	store_summary(l->store, &ours);
-	w.nrows = disk_summary_put_for(frame + ROWS_AT, &ours, l->progress) / 8;
+	w.nrows = disk_summary_put_all(frame + ROWS_AT, &ours) / 8;
 	return link_put(l, frame, word_put(frame, type, &w));
 }
 
@@ -122,24 +122,6 @@ int source_heard(struct link *l, struct link_source *x, const struct word *w)
 	return w->what == WORD_SUMMARY ? get_summary(l, x, w) : get_samples(l->store, x, w);
 }
 
-/* Version 0.1.0 tells only whether its disks were ever paired.  Ours never were: they are not the
- * ones that it was paired with. */
-static int judge_unchecked(struct link *l, const struct disk_summary *ours, const struct word *have)
-{
-	const uint64_t related = LINEAGE_PAIRED | LINEAGE_UNORDERED | LINEAGE_UPGRADED;
-
-	if (ours->condition != DISKS_KNOWN)
-		return link_fail(l, 0,
-				 "%s, so nothing is copied: 'remusctl source' here discards "
-				 "the backup's",
-				 objection(ours, ours));
-	if (have->id == 0 || (ours->lineage.flags & related) != 0 || ours->lineage.named_ms != 0)
-		return 0;
-	return link_fail(l, 0,
-			 "the backup's disks have been in use, and the primary's are new, so "
-			 "nothing is copied: 'remusctl source' here discards the backup's");
-}
-
 /* Disks that have had other backups since they left this one behind are judged by what they had
  * then: the later copies do not make up for writes that they had lost before. */
 static void recall_progress(struct store *s, const struct disk_summary *theirs,
@@ -179,7 +161,7 @@ int source_judge(struct link *l, const struct link_source *x, const struct word 
 
 	if (s->guard == NULL || have->detail != 0)
 		return 0;
-	if (l->checks && !x->heard)
+	if (!x->heard)
 		return -EBADMSG;
 	another = needs_another_id(s, have);
 	pthread_rwlock_rdlock(&s->epochs.lock);
@@ -195,7 +177,7 @@ int source_judge(struct link *l, const struct link_source *x, const struct word 
 		return link_fail(l, rc, "%s/guard: %s", s->config.state, strerror(-rc));
 	store_summary(s, &ours);
 	recall_progress(s, &x->theirs, &ours);
-	return l->checks ? judge(l, &ours, &x->theirs, &unused) : judge_unchecked(l, &ours, have);
+	return judge(l, &ours, &x->theirs, &unused);
 }
 
 struct disk_progress source_progress(const struct link_source *x, const struct word *have)
@@ -214,21 +196,9 @@ static void note_line(struct store *s)
 	s->disks.pair.line = (struct disk_line){ ours.lineage.family, ours.lineage.count };
 }
 
-/* The target may be overwritten.  A store that cannot resize disks enlarges a file with content
- * only if an administrator has given that content up. */
-static bool may_grow(const struct link *l, const struct disk_summary *source,
-		     const struct disk_summary *target, unsigned int disk)
+bool source_grows(const struct link_source *x, unsigned int disk)
 {
-	return (target->files >> disk & 1) != 0 &&
-	       (l->changes || (target->content >> disk & 1) == 0 ||
-		source->lineage.named_ms > target->changed_ms);
-}
-
-bool source_grows(const struct link *l, const struct link_source *x, unsigned int disk)
-{
-	struct disk_summary ours;
-
-	return x->heard && store_summary(l->store, &ours) && may_grow(l, &ours, &x->theirs, disk);
+	return x->heard && (x->theirs.files >> disk & 1) != 0;
 }
 
 /* A digest is withdrawn before its region is written, so one that is known is current. */
@@ -272,14 +242,12 @@ int source_offer(struct link *l, uint8_t *frame)
 
 	if (s->guard == NULL)
 		return 0;
-	rc = guard_share(s->guard, l->checks);
+	rc = guard_share(s->guard);
 	if (rc != 0)
 		return link_fail(l, rc, "%s/guard: %s", s->config.state, strerror(-rc));
 	pthread_mutex_lock(&s->disks.lock);
 	note_line(s);
 	pthread_mutex_unlock(&s->disks.lock);
-	if (!l->checks)
-		return 0;
 	for (unsigned int i = 0; i < s->config.disks; i++)
 		sizes[i] = s->disk[i].bytes;
 	rc = put_summary(l, frame, STORE_FRAME_DATA);
@@ -303,7 +271,7 @@ int source_tell(struct link *l, uint8_t *frame)
 	bool tainted;
 	int rc;
 
-	if (s->guard == NULL || !l->checks)
+	if (s->guard == NULL)
 		return 0;
 	tainted = store_is_tainted(s);
 	rc = put_summary(l, frame, STORE_FRAME_STATE);
@@ -332,29 +300,17 @@ static int judge_offer(struct link *l, const struct link_source *x, struct disk_
 	if (rc != 0)
 		return link_fail(l, rc, "cannot check the backup's disks: %s", strerror(-rc));
 	store_summary(l->store, ours);
-	if (l->checks && !x->heard)
+	if (!x->heard)
 		return -EBADMSG;
-	if (reading && (!l->checks || source.lineage.named_ms <= ours->changed_ms))
+	if (reading && source.lineage.named_ms <= ours->changed_ms)
 		return link_fail(
 			l, 0,
 			"the backup is still reading its disks, to be sure that they are "
 			"blank: wait, or discard what they may hold by 'remusctl source' on "
 			"the primary");
-	if (l->checks) {
-		if ((source.lineage.flags & LINEAGE_UPGRADED) != 0)
-			source.lineage.flags |= LINEAGE_UNORDERED;
-		return judge(l, &source, ours, permit);
-	}
-	/* A primary of version 0.1.0 has only its ticket to show. */
-	*permit = decide_overwrite(ours, ours->content == 0 || ours->condition == DISKS_KNOWN ||
-						 ours->condition == DISKS_LOST);
-	if (discard_allowed(permit, COPY_DISK))
-		return 0;
-	source.condition = DISKS_KNOWN;
-	return link_fail(l, 0,
-			 "%s, so nothing is copied: upgrade the primary, or replace them by "
-			 "blank ones",
-			 objection(&source, ours));
+	if ((source.lineage.flags & LINEAGE_UPGRADED) != 0)
+		source.lineage.flags |= LINEAGE_UNORDERED;
+	return judge(l, &source, ours, permit);
 }
 
 static void restart(const struct store *s)
@@ -387,7 +343,7 @@ static int take_sizes(struct link *l, const struct link_source *x, const struct 
 						 strerror(-rc));
 			continue;
 		}
-		if (row(w, i) > INT64_MAX || !may_grow(l, &x->theirs, &ours, i))
+		if (row(w, i) > INT64_MAX || (ours.files >> i & 1) == 0)
 			return -EBADMSG;
 		if (ftruncate(s->disk[i].fd, (off_t)row(w, i)) != 0)
 			return link_fail(l, -errno, "cannot enlarge %s on the backup: %s",
@@ -430,7 +386,7 @@ static int adopt(struct link *l, const struct link_source *x, uint64_t id,
 	if (rc == 0 && s->accepting.foreign)
 		rc = backing_abandon(s->disks.backing);
 	if (rc == 0)
-		rc = guard_adopt(s->guard, l->checks ? &x->theirs.lineage : NULL);
+		rc = guard_adopt(s->guard, &x->theirs.lineage);
 	if (rc == 0) {
 		s->accepting.foreign = s->accepting.suspect = s->touched = false;
 		note_line(s);

@@ -10,8 +10,7 @@
  *			─── marks, BASE ──────▶	source_adopt()
  *
  * Both decide by disks_may_overwrite(): the primary so that it can name the cause, the backup on
- * what it knows just before the first write.  A store of version 0.1.0 sends none of these, and
- * is sent none.  With shared disks all of this does nothing.
+ * what it knows just before the first write.  With shared disks all of this does nothing.
  *
  * 0 or -errno, with the link's `why` where there is more to say.
  */
@@ -39,7 +38,7 @@ int source_judge(struct link *l, const struct link_source *x, const struct word 
 /* The backup's, for the plan. */
 struct disk_progress source_progress(const struct link_source *x, const struct word *have);
 /* Whether the backup enlarges this disk by itself. */
-bool source_grows(const struct link *l, const struct link_source *x, unsigned int disk);
+bool source_grows(const struct link_source *x, unsigned int disk);
 /* `todo` has all that the maps know.  Other samples that differ are disputed (verify.h). */
 void source_compare(struct store *s, const struct link_source *x, struct todo *const *todo);
 /* `frame`: STORE_FRAME_MAX bytes. */

@@ -138,10 +138,6 @@ static int run(struct link *l)
 	l->sync_failures = store_sync_failures(l->store);
 	l->store->links.shared_proven = false;
 	pthread_rwlock_wrlock(&l->store->epochs.lock);
-	l->checks = (f.number & STORE_PEER_CHECKS) != 0;
-	l->changes = (f.number & STORE_PEER_CHANGES) != 0;
-	l->progress = (f.number & STORE_PEER_PROGRESS) != 0;
-	l->streams = (f.number & STORE_PEER_STREAMS) != 0;
 	l->places = (f.number & STORE_PEER_PLACES) != 0;
 	l->takes = f.type == STORE_FRAME_TAKE;
 	l->number = ++links;

@@ -22,10 +22,6 @@ struct link;
 struct link {
 	struct store *store;
 	int fd;
-	bool checks; /* the other store knows the messages that check disks */
-	bool changes; /* and those that change them */
-	bool progress; /* it tells and takes a progress */
-	bool streams; /* STORE_PEER_STREAMS */
 	bool places; /* STORE_PEER_PLACES */
 	uint64_t sync_failures; /* store_sync_failures() when it began */
 	bool takes;  /* this node is the backup */

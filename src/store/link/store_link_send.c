@@ -84,7 +84,7 @@ static int check_disks(struct sending *x, const struct word *have)
 		/* A larger one will do, so that a disk can be enlarged there first. */
 		if (have->disk_bytes[i] >= s->disk[i].bytes)
 			continue;
-		if (!source_grows(x->link, &x->source, i))
+		if (!source_grows(&x->source, i))
 			return link_fail(x->link, 0, "disk %s has %" PRIu64 " bytes "
 					 "here, and %" PRIu64 " on the other node: "
 					 "enlarge it there", s->config.disk[i].name,
@@ -375,7 +375,7 @@ static int tell_settled(struct sending *x)
 	struct store *s = x->store;
 	uint64_t settled = x->told.epoch;
 
-	if (!x->link->progress || s->config.shared || x->told.at_ms == 0)
+	if (s->config.shared || x->told.at_ms == 0)
 		return 0;
 	pthread_rwlock_rdlock(&s->epochs.lock);
 	if (s->epochs.link == x->link)

@@ -26,7 +26,6 @@
 #include "store_shared.h"
 #include "store_undo.h"
 #include "store_words.h"
-#include "util.h"
 
 #define ENDS_MAX 64u
 #define DONE_MAX 1024u
@@ -591,9 +590,9 @@ static int take_state(struct taking *t, const struct store_frame *f)
 
 	if (!t->whole || word_get(f->payload, f->payload_bytes, &w) != 0)
 		return -EBADMSG;
-	if (w.what == WORD_RECEIPT && t->link->streams)
+	if (w.what == WORD_RECEIPT)
 		return put_word(t, WORD_RECEIPT, w.number);
-	if (w.what != WORD_SETTLED || !t->link->progress)
+	if (w.what != WORD_SETTLED)
 		return -EBADMSG;
 	pthread_rwlock_wrlock(&s->epochs.lock);
 	if (s->epochs.link == t->link && w.number <= s->epochs.at.epoch)

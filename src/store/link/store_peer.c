@@ -46,7 +46,7 @@ int store_peer_hear(struct link *l, const struct store_frame *f)
 	struct store_peer *p = l->store->peer;
 	struct peer_msg m;
 
-	if (p == NULL || !l->changes || peer_msg_get(f, &m) != 0 || m.reply == l->takes)
+	if (p == NULL || peer_msg_get(f, &m) != 0 || m.reply == l->takes)
 		return -EBADMSG;
 	pthread_mutex_lock(&p->worker.lock);
 	keep(m.reply ? &p->reply : &p->request, l->number, &m);
@@ -61,23 +61,19 @@ int store_peer_hear(struct link *l, const struct store_frame *f)
 
 int store_peer_link(struct store *s, uint64_t *link, char *err, size_t err_bytes)
 {
-	bool steady, changes;
+	bool steady;
 
 	pthread_rwlock_rdlock(&s->epochs.lock);
 	/* The backup has acknowledged the first epoch, so its link is steady too. */
 	steady = s->epochs.link != NULL && !s->epochs.link->takes &&
 		 s->epochs.link_state == STORE_LINK_STEADY && s->epochs.first != 0 &&
 		 s->epochs.at.committed >= s->epochs.first;
-	changes = steady && s->epochs.link->changes;
 	*link = steady ? s->epochs.link->number : 0;
 	pthread_rwlock_unlock(&s->epochs.lock);
 	if (!steady)
 		return set_err(err, err_bytes, -ENOTCONN,
 			       "the VM is not protected: try again when it is");
-	return changes ? 0 :
-			 set_err(err, err_bytes, -EOPNOTSUPP,
-				 "the backup's version cannot change disks while the guest "
-				 "runs: upgrade it first");
+	return 0;
 }
 
 /* 0, -EAGAIN: none has come yet, or -EREMOTEIO with a line.  `data` gets what PEER_READ has read. */

@@ -229,7 +229,7 @@ int store_shared_prove(struct link *l)
 	if (runs_here)
 		store_shared_tidy(s);
 	leave(l);
-	if (!runs_here || !l->checks) /* the plan says why no guest is sent */
+	if (!runs_here) /* the plan says why no guest is sent */
 		return 0;
 	for (unsigned int i = 0; rc == 0 && i < s->config.disks; i++)
 		rc = store_has_disk(s, i) ? prove_disk(l, i) : 0;

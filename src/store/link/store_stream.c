@@ -83,7 +83,7 @@ void stream_begin(struct sending *x)
 {
 	struct store *s = x->store;
 
-	if (x->streams || !x->link->streams || s->config.shared)
+	if (x->streams || s->config.shared)
 		return;
 	x->streams = true;
 	pthread_rwlock_rdlock(&s->epochs.lock);

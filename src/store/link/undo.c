@@ -321,7 +321,7 @@ static int commit(struct undo *u)
 	if (rc != 0)
 		return rc;
 	h.data_sum = htole64(XXH3_64bits_digest(u->sum));
-	disk_summary_put_for(h.older, &u->older, true);
+	disk_summary_put_all(h.older, &u->older);
 	for (size_t i = 0; i < u->entries; i++)
 		h.entry[i] =
 			(struct entry){ htole32(u->entry[i].disk), htole32(u->entry[i].is_zero),

@@ -309,23 +309,6 @@ void store_control_answer(struct store *s, const char *line,
 		error(answer, rc, NULL);
 }
 
-struct listener {
-	int fd;
-	bool notify; /* it waits to learn that the snapshot's moment has passed */
-};
-
-/* The first call comes after the snapshot has begun. */
-static bool is_heard(void *ctx)
-{
-	struct listener *l = ctx;
-	struct pollfd p = { .fd = l->fd };
-
-	if (l->notify && write_fully(l->fd, "begun\n", 6) != 0)
-		return false;
-	l->notify = false;
-	return poll(&p, 1, 0) == 0;
-}
-
 /* ---- lines, and the files that come with them ---- */
 
 struct requests {
@@ -385,24 +368,8 @@ static bool name_images(char *words, const struct requests *r, struct store_imag
 		image[n] = (struct store_image){ w, r->fd[n] };
 	if (n > 0 && n == r->fds && w == NULL)
 		return true;
-	error(answer, 0, "snapshot takes names of disks, and a file with each");
+	error(answer, 0, "lend takes names of disks, and a file with each");
 	return false;
-}
-
-static void snapshot(struct store *s, char *words, struct requests *r, bool notify, char *answer)
-{
-	struct listener l = { r->from, notify };
-	struct store_image image[HELD_DISKS_MAX];
-	char why[STORE_ANSWER_MAX - 10];
-	int rc;
-
-	if (!name_images(words, r, image, answer))
-		return;
-	rc = store_snapshot(s, image, r->fds, is_heard, &l, why, sizeof(why));
-	if (rc != 0)
-		error(answer, rc, why);
-	else
-		snprintf(answer, STORE_ANSWER_MAX, "ok");
 }
 
 /* "passed DISK OFFSET" until "end".  The answer to that, or the first error, is left in `answer`. */
@@ -552,11 +519,7 @@ void store_control_run(struct store *s, int fd)
 			hold(&r);
 			break;
 		}
-		if (strncmp(line, "snapshot ", 9) == 0)
-			snapshot(s, line + 9, &r, false, answer);
-		else if (strncmp(line, "snapshot-notify ", 16) == 0)
-			snapshot(s, line + 16, &r, true, answer);
-		else if (strncmp(line, "lend ", 5) == 0)
+		if (strncmp(line, "lend ", 5) == 0)
 			lend(s, line + 5, &r, answer);
 		else if (strncmp(line, "offer ", 6) == 0)
 			offer(s, line + 6, &r, answer);

@@ -382,7 +382,7 @@ int verify_request(struct store *s, char *err, size_t err_bytes)
 	if (s->verifier == NULL)
 		return set_err(err, err_bytes, -ENOTSUP,
 			       "the disks are shared, so there is no replica to compare");
-	if (obstacle == VERIFY_NO_PEER || obstacle == VERIFY_OLD_PEER)
+	if (obstacle == VERIFY_NO_PEER)
 		return set_err(err, err_bytes, -ENOTCONN, "%s", verify_obstacle_to_text(obstacle));
 	pthread_mutex_lock(&s->verifier->mutex);
 	want(s->verifier, VERIFY_WANT_REQUESTED);

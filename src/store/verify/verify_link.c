@@ -23,8 +23,6 @@ struct verify_peer verify_peer(struct store *s)
 	pthread_rwlock_rdlock(&s->epochs.lock);
 	if (s->epochs.link == NULL || s->epochs.link->number == 0)
 		p.obstacle = VERIFY_NO_PEER;
-	else if (!s->epochs.link->checks)
-		p.obstacle = VERIFY_OLD_PEER;
 	else if (s->epochs.link_state != STORE_LINK_STEADY)
 		p.obstacle = VERIFY_RESYNC;
 	else
@@ -123,7 +121,7 @@ static int hear_ask(struct link *l, struct verify_worker *w, const struct store_
 		return 0;
 	a->id = 0;
 	/* The primary drops a disk after the backup, and needs no answer then. */
-	return rc == 0 && l->changes && !store_has_disk(s, a->disk) ? 0 : -EBADMSG;
+	return rc == 0 && !store_has_disk(s, a->disk) ? 0 : -EBADMSG;
 }
 
 static int hear_state(struct link *l, struct verifier *v, const struct store_frame *f)
@@ -174,7 +172,7 @@ int verify_hear(struct link *l, const struct store_frame *f)
 	struct verify_worker *w;
 	int rc = -EBADMSG;
 
-	if (v == NULL || !l->checks)
+	if (v == NULL)
 		return -EBADMSG;
 	w = &v->worker[verify_msg_id(f) % VERIFY_WORKERS];
 	pthread_mutex_lock(&v->mutex);

@@ -10,7 +10,7 @@
 #include "util.h"
 
 static const char *const phases[] = { "none", "idle", "waiting", "running" };
-static const char *const obstacles[] = { "none", "no-peer", "old-peer", "resync", "suspect" };
+static const char *const obstacles[] = { "none", "no-peer", "resync", "suspect" };
 
 const char *verify_phase_to_str(enum verify_phase p)
 {
@@ -24,8 +24,6 @@ const char *verify_obstacle_to_text(enum verify_obstacle o)
 		break;
 	case VERIFY_NO_PEER:
 		return "the other node is not connected";
-	case VERIFY_OLD_PEER:
-		return "the other node's remus-ha cannot verify disks: upgrade it";
 	case VERIFY_RESYNC:
 		return "the disks are being copied to the backup";
 	case VERIFY_SUSPECT:

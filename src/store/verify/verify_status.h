@@ -18,7 +18,6 @@ enum verify_phase {
 enum verify_obstacle {
 	VERIFY_NO_OBSTACLE = 0,
 	VERIFY_NO_PEER,
-	VERIFY_OLD_PEER,
 	VERIFY_RESYNC,
 	VERIFY_SUSPECT, /* the primary compares, and its disks may be the wrong ones */
 };

@@ -47,19 +47,11 @@ enum store_frame_type {
 	STORE_FRAME_NEWS = 207,	  /* u64: 0; with STORE_PEER_PLACES: ask for the status now */
 };
 
-/* Added to the number of SEND and TAKE: the other node's store checks its disks. */
-#define STORE_PEER_CHECKS (UINT64_C(1) << 63)
-/* The same: it changes disks while the guest runs (store_peer.h). */
-#define STORE_PEER_CHANGES (UINT64_C(1) << 62)
-/* The same: it tells its progress (progress.h). */
-#define STORE_PEER_PROGRESS (UINT64_C(1) << 61)
-/* The same: it takes writes before their epoch has begun, and gives receipts. */
-#define STORE_PEER_STREAMS (UINT64_C(1) << 60)
-/* The same: it tells where the disks differ (verify_msg.h). */
+/* Added to the number of SEND and TAKE.  A store of version 0.5.0, which runs on under a later remusd, reads these. */
+#define STORE_PEER_CURRENT (UINT64_C(0xf) << 60)
+/* Likewise: the other node's store tells where the disks differ (verify_msg.h). */
 #define STORE_PEER_PLACES (UINT64_C(1) << 59)
-#define STORE_PEER_ALL \
-	(STORE_PEER_CHECKS | STORE_PEER_CHANGES | STORE_PEER_PROGRESS | STORE_PEER_STREAMS | \
-	 STORE_PEER_PLACES)
+#define STORE_PEER_ALL (STORE_PEER_CURRENT | STORE_PEER_PLACES)
 
 struct store_frame {
 	unsigned int type; /* enum store_frame_type */

@@ -33,7 +33,7 @@ void vm_origin_find(const struct vm *vm, struct vm_origin *out)
 	if (!is_agents(vm))
 		return;
 	snprintf(out->path, PATH_MAX, REMUS_CONFDIR "/%s.conf", cfg->name);
-	if (cfg->on_change[3] == NULL) /* an older agent names none */
+	if (cfg->on_change[3] == NULL)
 		return;
 	for (char **word = cfg->on_change + 4; *word != NULL && at < PATH_MAX; word++)
 		at += (size_t)snprintf(out->path + at, PATH_MAX - at, "%s%s", at == 0 ? "" : " ",

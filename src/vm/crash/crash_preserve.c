@@ -182,7 +182,6 @@ static int pause_domain(struct rescue *r)
 	return xen_orphan_pause(xen_libxl, r->cfg, r->xen->domid, r->err, sizeof(r->err));
 }
 
-/* A store of version 0.3.0, as after a downgrade, refuses the request. */
 static int note_lost_writes(struct rescue *r)
 {
 	char *answer;
@@ -193,10 +192,7 @@ static int note_lost_writes(struct rescue *r)
 	rc = ask_store(r, "lost", -1, &answer);
 	if (rc == 0)
 		kept_set_lost(&r->kept, answer);
-	else if (rc == -EPROTO)
-		qb_log(LOG_WARNING, "%s: cannot learn whether disk writes were lost: %s",
-		       r->cfg->name, answer);
-	return rc == -EPROTO ? 0 : rc;
+	return rc;
 }
 
 static int secure_guest_writes(struct rescue *r)

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <qb/qblog.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -83,7 +82,7 @@ static const char *peers_digest(const char *text, unsigned int id)
 	return text == NULL ? NULL : text + n;
 }
 
-/* The digest of all content is missing until a pass is complete, and before 0.3.0. */
+/* The digest of all content is missing until a pass is complete. */
 static bool is_equal(const char *theirs, const struct image_digest *ours)
 {
 	char *rest;
@@ -124,7 +123,7 @@ int vm_images_compare(const struct vm *vm, unsigned int index, char *err, size_t
 	const struct env *env = &vm->env;
 	const struct image *m = image_of(vm, index);
 
-	if (!is_image(&env->cfg->disk[index]) || !env->config.agreed)
+	if (!is_image(&env->cfg->disk[index]) || !env->config.connected)
 		return 0;
 	if (m == NULL || env->config.peer == NULL)
 		return set_err(err, err_bytes, -EAGAIN, "the image has not been compared with %s",
@@ -144,27 +143,12 @@ static void judge(void *ctx)
 	struct env *env = &vm->env;
 	char why[WIRE_TEXT_MAX + 1] = "";
 
-	if (!vm_is_primary(vm) || (env->config.peer == NULL && !env->config.unsupported))
+	if (!vm_is_primary(vm) || env->config.peer == NULL)
 		return;
-	if (env->config.unsupported && vm->devices_changed)
-		snprintf(why, sizeof(why),
-			 "%s runs version 0.1.0, and the guest's devices have changed: upgrade it",
-			 env_peer(env)->name);
 	for (unsigned int i = 0; why[0] == '\0' && i < env->cfg->disks; i++)
 		if (guest_has(vm, i))
 			(void)vm_images_compare(vm, i, why, sizeof(why));
 	fitness_set_aged(env, FITNESS_IMAGES, why, reading_ms(vm->images));
-}
-
-static void on_peer(void *ctx)
-{
-	struct vm *vm = ctx;
-
-	if (vm->env.config.unsupported && vm->images != NULL && vm->images->now.n > 0)
-		qb_log(LOG_NOTICE,
-		       "%s: CDs and read-only disks are not compared: %s runs version 0.1.0",
-		       vm->env.cfg->name, env_peer(&vm->env)->name);
-	judge(vm);
 }
 
 static void publish(struct vm *vm)
@@ -310,7 +294,7 @@ static void check(struct vm *vm, bool reloaded)
 {
 	struct env *env = &vm->env;
 
-	env->config.changed = on_peer;
+	env->config.changed = judge;
 	env->config.ctx = vm;
 	for (unsigned int i = 0; vm->images == NULL && i < env->cfg->disks; i++)
 		if (is_image(&env->cfg->disk[i])) /* without memory it counts as not compared */

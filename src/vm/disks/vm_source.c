@@ -17,7 +17,6 @@
 #include "vm_internal.h"
 
 #define ASK_EVERY_MS 3000u
-#define ASK_UNCHECKED_EVERY_MS 60000u /* version 0.1.0 logs each question as an error */
 /* How long a command waits for the peer's store, or for a digest. */
 #define COMPARE_MS 25000u
 
@@ -259,8 +258,6 @@ static bool is_news(const struct disk_summary *a, const struct disk_summary *b)
 static bool wants_exchange(const struct vm *vm, const struct disk_summary *ours)
 {
 	const struct vm_source *s = &vm->source;
-	uint64_t every_ms = vm_source_peer(vm) == PEER_DISKS_UNCHECKED ? ASK_UNCHECKED_EVERY_MS :
-									 ASK_EVERY_MS;
 
 	if (!vm_is_idle(vm) || s->asking != NULL)
 		return false;
@@ -270,7 +267,7 @@ static bool wants_exchange(const struct vm *vm, const struct disk_summary *ours)
 		return true;
 	if (has_link(vm) && ours->condition == DISKS_KNOWN)
 		return false;
-	return now_boot_ms() - s->asked_ms >= every_ms;
+	return now_boot_ms() - s->asked_ms >= ASK_EVERY_MS;
 }
 
 void vm_source_looked(void *ctx)

@@ -52,7 +52,6 @@ struct vm_source {
 	struct peer_report peer;
 	struct vm_older older;
 	struct conn *asking, *asker; /* our connection to the peer, and the peer's to us */
-	bool takes_progress;	     /* the node on `asking` */
 	bool asked;		     /* an exchange has ended since this store started */
 	uint64_t asked_ms;
 	struct disk_summary told; /* in the last one */

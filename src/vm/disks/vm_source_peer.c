@@ -3,16 +3,12 @@
  * vm_source_peer.c - two nodes tell each other of their disks, on a connection of its own:
  *
  *	HELLO ──▶    ◀── HELLO, DISK_STATE    DISK_STATE ──▶
- *
- * The first HELLO is one that version 0.1.0 refuses without any effect (peer_ask.h).
  */
 #include <qb/qblog.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "conn.h"
-#include "env_calls.h"
-#include "handshake.h"
 #include "peer_ask.h"
 #include "util.h"
 #include "vm_internal.h"
@@ -31,8 +27,6 @@ enum peer_disks vm_source_peer(const struct vm *vm)
 
 	if (strcmp(r->node, env_peer(&vm->env)->name) != 0)
 		return PEER_DISKS_SILENT;
-	if (r->state == PEER_DISKS_UNCHECKED)
-		return r->state; /* it is asked seldom */
 	if (now - r->heard_ms > BELIEVED_MS ||
 	    (r->state == PEER_DISKS_STARTING && now - r->starting_ms > STARTING_MS))
 		return PEER_DISKS_SILENT;
@@ -63,7 +57,7 @@ static void note(struct vm *vm, enum peer_disks state)
 }
 
 /* One byte says that the store is not ready. */
-static void send_summary(struct vm *vm, struct conn *c, bool takes_progress)
+static void send_summary(struct vm *vm, struct conn *c)
 {
 	uint8_t frame[WIRE_HEADER_BYTES + DISK_SUMMARY_BYTES_MAX] = { 0 };
 	const struct disk_summary *ours = disks_summary(vm->env.disks);
@@ -73,7 +67,7 @@ static void send_summary(struct vm *vm, struct conn *c, bool takes_progress)
 	size_t bytes = 1;
 
 	if (ours != NULL && final)
-		bytes = disk_summary_put_for(frame + WIRE_HEADER_BYTES, ours, takes_progress);
+		bytes = disk_summary_put_all(frame + WIRE_HEADER_BYTES, ours);
 	/* The queue holds a HELLO at most; the end of the connection is reported separately. */
 	(void)conn_send(c, frame, wire_put_header(frame, WIRE_DISK_STATE, bytes) + bytes);
 }
@@ -147,15 +141,14 @@ static void on_frame(void *ctx, struct conn *c, unsigned int type, const uint8_t
 		vm->source.peer.runs = h.role == WIRE_ROLE_PRIMARY;
 		vm->source.peer.is_protected = h.ticket_state == WIRE_TICKET_PROTECTED;
 		vm->source.peer.generation = h.generation;
-		vm->source.takes_progress = (h.capabilities & HANDSHAKE_CAP_DISK_PROGRESS) != 0;
 		return;
 	}
 	if (type == WIRE_DISK_STATE) {
 		take_summary(vm, payload, len);
 		vm_older_compare(vm);
-		send_summary(vm, c, vm->source.takes_progress);
+		send_summary(vm, c);
 	} else {
-		note(vm, PEER_DISKS_UNCHECKED);
+		note(vm, PEER_DISKS_SILENT);
 	}
 	conn_close(c);
 	finish(vm);
@@ -220,7 +213,7 @@ bool vm_source_heard(struct vm *vm, struct conn *c, unsigned int type, const uin
 	if (vm->env.disks == NULL || !is_hello(vm, type, payload, len, &h))
 		return false;
 	send_hello(vm, c, false);
-	send_summary(vm, c, (h.capabilities & HANDSHAKE_CAP_DISK_PROGRESS) != 0);
+	send_summary(vm, c);
 	if (strcmp(h.node, env_peer(&vm->env)->name) != 0) {
 		conn_close(c);
 		return true;

@@ -6,7 +6,6 @@
 
 #include "env_calls.h"
 #include "last_holder.h"
-#include "util.h"
 #include "vm_internal.h"
 
 #define DESCRIPTION_BYTES 300
@@ -144,8 +143,7 @@ static const char *describe_both(const struct vm *vm, const struct boot_facts *f
 	if (f->peer == PEER_DISKS_HEARD)
 		describe(vm, &f->there, false, there);
 	else
-		snprintf(there, sizeof(there), "%s: %s", env_peer(&vm->env)->name,
-			 f->peer == PEER_DISKS_UNCHECKED ? "runs version 0.1.0" : "no answer");
+		snprintf(there, sizeof(there), "%s: no answer", env_peer(&vm->env)->name);
 	snprintf(out, 2 * DESCRIPTION_BYTES + 2, "%s; %s", describe(vm, &f->here, true, here),
 		 there);
 	return out;

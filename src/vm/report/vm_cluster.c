@@ -4,7 +4,7 @@
  * undone, so its own command is named.
  *
  * Its agent gives the definition an on_change of its own, `/bin/sh NAME.hook changed RESOURCE
- * FILE` (agent/configuration.c).  The agent of 0.1.0 leaves the last two words out.
+ * FILE` (agent/configuration.c).
  */
 #include <stdio.h>
 #include <string.h>

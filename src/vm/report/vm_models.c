@@ -129,7 +129,7 @@ static void on_frame(void *ctx, struct conn *c, unsigned int type, const uint8_t
 	struct ipc_request *req = finish(ctx);
 
 	if (type != WIRE_MODELS)
-		ipc_reply_error(req, "its remusd is of an older version, or has another driver");
+		ipc_reply_error(req, "its remusd has another driver");
 	else if (payload[0] == MODELS_NOT_YET)
 		reply_again(req);
 	else if (is_list(payload, len))

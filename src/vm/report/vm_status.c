@@ -7,7 +7,6 @@
 
 #include "crash.h"
 #include "env_calls.h"
-#include "handshake.h"
 #include "read_file.h"
 #include "sandbox.h"
 #include "standby_away.h"
@@ -173,7 +172,7 @@ static void add_role_changes(struct vm *vm, json_t *status)
 			    json_boolean(vm_is_primary(vm) && vm->network.wants_move));
 	json_object_set_new(status, "peer_resumes",
 			    json_boolean(vm_is_primary(vm) &&
-					 primary_may_hand_over(vm->primary, HANDSHAKE_CAP_NETWORK)));
+					 primary_may_hand_over(vm->primary)));
 	json_object_set_new(status, "resumed_by",
 			    json_string(role_of(vm) == ROLE_PRIMARY && vm->resumed_by != NULL ?
 						vm->resumed_by : ""));

@@ -5,18 +5,16 @@
 # The released version is replaced by this one, on nodes that protect a machine.
 
 # Nodes with the release, on which vm1 is protected; skips where it is not at hand.
-released() { # [COMMIT]
-	local root=$LAB_DIR/release${1:-} VM_DISK=64M
-	release_build "$@"
+released() {
+	local root=$LAB_DIR/release VM_DISK=64M
+	release_build "$RELEASE_0_5"
 	VMS=(vm1)
 	if [ ! -d "$root" ]; then
 		cp -a "$RELEASE_ROOT" "$root"
 		install -D "$CLUSTER_DIR/fence_lab" "$root/usr/sbin/fence_lab"
 	fi
 	HOST_ROOT=$root cluster_start alpha beta
-	vm_files vm1 "interval = 100ms" # releases before 0.5.0 lack auto
-	# Version 0.1.0 lacks this key.
-	[ $# -gt 0 ] || sed -i '/^source/d' {"$(host_dir alpha etc)","$(host_dir beta etc)"}/vm1.conf
+	vm_files vm1 "interval = 100ms"
 	create_vm1
 	settled
 	look
@@ -66,13 +64,8 @@ runs_this_version() { # NODE
 }
 
 # From 0.5.0, node by node: one is emptied before, the other's guest runs on under its feet (fresh)
-case_upgrade() { upgrade_from "$RELEASE_0_5"; }
-
-# The same from 0.1.0 (fresh)
-case_upgrade_old() { upgrade_from; }
-
-upgrade_from() { # [COMMIT]
-	released "$@"
+case_upgrade() {
+	released
 	watch_start
 	on "$B" pcs node standby "$B"
 	wait_for 60 rest idle
@@ -96,17 +89,9 @@ upgrade_from() { # [COMMIT]
 	watch_end vm1 "$P $B"
 }
 
-# The agent of 0.2.0, a shell script, is replaced under a running guest, and comes back (fresh)
-case_upgrade_and_back() { upgrade_and_back "$RELEASE_0_2"; }
-
-# The same with the agent of 0.3.0, which has marker files (fresh)
-case_upgrade_markers() { upgrade_and_back "$RELEASE_0_3"; }
-
-# The same with 0.4.0, whose agent has a record (fresh)
-case_upgrade_record() { upgrade_and_back "$LAST_RELEASE"; }
-
-upgrade_and_back() { # COMMIT
-	released "$1"
+# The agent of 0.5.0 is replaced under a running guest, and comes back (fresh)
+case_upgrade_and_back() {
+	released
 	watch_start
 	replace "$P"
 	replace "$B"

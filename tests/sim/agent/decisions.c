@@ -400,11 +400,6 @@ void primary_watch_backup(struct primary *p, bool may_go_alone)
 {
 }
 
-bool standby_misses_last_writes(const struct standby *s)
-{
-	return false;
-}
-
 const char *vm_cluster_resource(const struct vm *vm, char *buf, size_t bytes)
 {
 	return vm->env.cfg->name;

@@ -460,7 +460,7 @@ const char *remusd_unfit(const struct instance *i)
 bool remusd_may_hand_over(const struct instance *i)
 {
 	return is_protected(i) &&
-	       !unfit_for_switchover(unfit_kind_of_old_line(remusd_unfit(i), NULL));
+	       (remusd_unfit(i)[0] == '\0' || strstr(remusd_unfit(i), ": failover: ") != NULL);
 }
 
 const char *remusd_state(const struct instance *i)

@@ -181,25 +181,21 @@ static void no_step_is_taken_without_a_permit(void **state)
 
 /* ---- the record ---- */
 
-static void the_files_of_earlier_versions_are_read_and_served(void **state)
+static void a_record_of_version_0_4_0_is_read_and_written(void **state)
 {
 	int64_t now_s = (int64_t)(ops.uptime_ms(&host) / 1000);
 	struct record *r = &agent.record;
 
 	(void)state;
-	put("/no-such-vm.agent", "state=primary alone\nscore=3000\nticket=4 alone(a)\n");
-	put("/no-such-vm.held", "77 demote\n");
-	put("/no-such-vm.preserved", "primary the node has no quorum\n");
-	put("/no-such-vm.peer-gone", "");
-	put("/no-such-vm.passing", "b asyncmon 0\na monitor 9000\n");
-	put("/no-such-vm.leaving", FORMAT(&agent, "%" PRId64 " b c\n", ops.date_s(&host) + 1000));
+	put("/no-such-vm.agent",
+	    FORMAT(&agent,
+		   "format=2\nstate=primary alone\nscore=3000\nticket=4 alone(a)\n"
+		   "refused=demote\nrefused_at=77\npreserved=primary\npeer_gone=true\n"
+		   "passing=a b\npassing_ms=9000\nstopping=b c\nstopping_at=%" PRId64 "\n",
+		   now_s + 1000));
 	agent_load_record(&agent);
 	r->hold.refusal = STOP_REFUSED;
 	assert_true(agent_store_record(&agent));
-	assert_null(ops.read(&host, "/no-such-vm.peer-gone"));
-	assert_string_equal(ops.read(&host, "/no-such-vm.held"), "77 stop\n");
-	assert_string_equal(ops.read(&host, "/no-such-vm.preserved"),
-			    "primary the node has no quorum\n");
 
 	cluster_close(&agent.cluster);
 	agent_open(&agent, &ops, &host, &call);
@@ -496,7 +492,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(no_step_is_taken_without_a_permit),
-		TEST(the_files_of_earlier_versions_are_read_and_served),
+		TEST(a_record_of_version_0_4_0_is_read_and_written),
 		TEST(a_change_keeps_what_another_call_has_written),
 		TEST(a_file_is_read_as_remusd_reads_it_despite_its_errors),
 		TEST(parameters_replace_lines_and_the_others_keep_their_numbers),

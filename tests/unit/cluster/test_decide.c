@@ -25,7 +25,9 @@ struct row {
 #define THREE "others=a c;"
 #define PAIRED "ticket=4 protected(a,b);cluster=4 protected(a,b);"
 #define IDLE "states=a backup empty\nb backup empty;"
-#define CHANGED(node) "unfit=" node ": disks: another program has written;"
+#define CHANGED(node) \
+	"unfit=" node \
+	": disks: another program has written;unfit_kind=disks-changed;unfit_node=" node ";"
 
 static int ask(const char *q, const char *facts, struct answer *a, char err[512])
 {
@@ -113,8 +115,10 @@ static void score_in_other_states(void **state)
 		{ SYNCING CHANGED("a") "link_up=true", "score 2000", NULL },
 		{ "seen=backup standby", "score 1000", NULL },
 		{ "seen=backup standby;disks=failing", "score 400", NULL },
-		{ "seen=backup standby;unfit=b: no bridge", "score 400", NULL },
-		{ "seen=backup standby;unfit=b: no bridge;link_up=true", "score -INFINITY", NULL },
+		{ "seen=backup standby;unfit=b: no bridge;unfit_kind=takeover;unfit_node=b",
+		  "score 400", NULL },
+		{ "seen=backup standby;unfit=b: no bridge;unfit_kind=takeover;unfit_node=b;link_up=true",
+		  "score -INFINITY", NULL },
 		{ "seen=backup standby;link_up=true;" CHANGED("a"), "score 1000", NULL },
 		{ "seen=backup standby;link_up=true;" CHANGED("b"), "score -INFINITY", NULL },
 		{ "seen=backup stale", "score -INFINITY", NULL },

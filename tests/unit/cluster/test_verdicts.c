@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The agent's verdicts on facts that `remusctl decide` has no words for.  This is node A, beside B. */
+/* The agent's verdicts on facts that question.h has no words for.  This is node A, beside B. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

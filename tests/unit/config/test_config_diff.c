@@ -53,8 +53,7 @@ static void a_peer_sends_only_printable_lines(void **state)
 	struct peer_config p = { 0 };
 
 	(void)state;
-	assert_int_equal(peer_config_receive(&p, (const uint8_t *)"cpu\n", 4), -EBADMSG);
-	peer_config_reset(&p, HANDSHAKE_CAP_CONFIG);
+	peer_config_reset(&p, true);
 	assert_int_equal(peer_config_receive(&p, (const uint8_t *)"cpu\033", 4), -EBADMSG);
 	assert_int_equal(peer_config_receive(&p, (const uint8_t *)"cpu\0", 4), -EBADMSG);
 	assert_int_equal(peer_config_receive(&p, (const uint8_t *)"cpu\n", 4), 0);

@@ -110,27 +110,27 @@ static void utf16_and_marks(void **state)
 	(void)state;
 	wide("\xff\xfe", 2, 0);
 	wide("\xfe\xff", 2, 1);
-	wide("", 0, 0);
-	wide("", 0, 1);
 	assert_true(asprintf(&marked, "\xef\xbb\xbf%s", text) > 0);
 	same_as_plain(marked, strlen(marked), "byte-order mark");
 	free(marked);
 	free(text);
 }
 
-static void utf16_that_is_broken_is_refused(void **state)
+static void other_encodings_are_refused_by_cause(void **state)
 {
 	static const struct {
 		const char *bytes;
 		size_t n;
 		const char *want;
 	} bad[] = {
-		{ "\xff\xfe" "a", 3, "invalid UTF-16" },
-		{ "\xff\xfe\x00\xd8", 4, "invalid UTF-16" },
-		{ "\xff\xfe\x00\xd8" "a\0", 6, "invalid UTF-16" },
-		{ "\xff\xfe\x00\xdc" "a\0", 6, "invalid UTF-16" },
-		{ "\xff\xfe\0\0a\0\0\0", 8, "UTF-32: save it as UTF-8" },
-		{ "\xff\xfe" "a\0\0\0b\0", 8, "control character 0x00" },
+		{ "\xff\xfe" "a", 3, "not valid UTF-16LE" },
+		{ "\xff\xfe\x00\xd8", 4, "not valid UTF-16LE" },
+		{ "\xff\xfe\x00\xd8" "a\0", 6, "not valid UTF-16LE" },
+		{ "\xff\xfe\x00\xdc" "a\0", 6, "not valid UTF-16LE" },
+		{ "#\0\n\0", 4, ":1: the line has a NUL byte, as in UTF-16 without a byte-order mark" },
+		{ "# a\r\n# b\r# b\xfcro\n", 16, ":3: the line is not valid UTF-8" },
+		{ "\xef\xbb\xbf\n\xc3", 5, ":2: the line is not valid UTF-8" },
+		{ "\xff\xfe" "a\0\0\0b\0", 8, "has a NUL byte" },
 	};
 
 	(void)state;
@@ -438,7 +438,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(utf16_and_marks),
-		cmocka_unit_test(utf16_that_is_broken_is_refused),
+		cmocka_unit_test(other_encodings_are_refused_by_cause),
 		cmocka_unit_test(line_ends_of_all_systems),
 		cmocka_unit_test(values_as_people_write_them),
 		cmocka_unit_test(some_text_is_to_the_letter),

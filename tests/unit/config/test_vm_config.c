@@ -371,7 +371,7 @@ static void refuses_a_file_that_is_not_a_definition(void **state)
 	put(conf, "", 0, 0644);
 	refused(1, "key 'name' is missing");
 	put(conf, "name = web\nmemory\0 = 5\n", 23, 0644);
-	refused(2, "control character 0x00");
+	refused(2, "the line has a NUL byte, as in UTF-16 without a byte-order mark: save the file as UTF-8");
 	memset(text, '#', sizeof(text));
 	put(conf, text, sizeof(text), 0644);
 	refused(1, "line is longer than 4096 bytes");

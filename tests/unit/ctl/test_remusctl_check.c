@@ -219,13 +219,13 @@ static void text_of_others_stays_text(void **state)
 	json_t *j;
 
 	(void)state;
-	put("odd.conf", "name = \xc2\x9b" "2J\xff\n");
+	put("odd.conf", "name = \xc2\x9b" "2J\n");
 	assert_int_equal(ctl("--config-dir DIR --json list"), 0);
 	j = json_loads(out, 0, NULL);
 	assert_int_equal(json_array_size(json_object_get(j, "vms")), 1);
 	json_decref(j);
 	assert_int_equal(ctl("--config-dir DIR check odd"), 2);
-	has_err("name '\\xc2\\x9b2J\\xff' is not");
+	has_err("name '\\xc2\\x9b2J' is not");
 	drop("odd.conf");
 }
 

@@ -48,8 +48,6 @@ struct world {
 	struct sender *sender;
 	bool held; /* the guest is, until the capture is sent */
 	bool live, ahead, sending, first;
-	bool deaf; /* a backup that takes no OUTPUT, no columns and no ranges */
-	uint32_t lacks; /* capabilities of any backup */
 	unsigned int ranges;
 	bool never_packed;
 	unsigned int packed, columns; /* payloads: by zstd; at all */

@@ -135,10 +135,7 @@ static inline void connect_link(struct world *w)
 
 	w->conn.used = 0;
 	w->conn.room_wanted = w->conn.refuse_sends = w->conn.down = false;
-	w->deaf = w->losses % 3 == 2;
-	sender_set_conn(w->sender, &w->conn,
-			w->deaf ? WIRE_CAP_PACKED
-				: HANDSHAKE_CAPABILITIES & ~w->lacks);
+	sender_set_conn(w->sender, &w->conn, HANDSHAKE_CAPABILITIES);
 	if (direct) {
 		page_bitmap_set_all(&w->todo);
 		sender_distrust_all(w->sender);
@@ -208,7 +205,7 @@ static inline void check_output(struct world *w, uint64_t epoch)
 	struct output o = { .epoch = epoch };
 
 	receiver_drain_output(w->receiver, take_output, &o);
-	assert_int_equal(o.n, w->deaf ? 0 : output_of(epoch));
+	assert_int_equal(o.n, output_of(epoch));
 }
 
 static inline void check_commit(struct world *w, uint64_t epoch)
@@ -271,14 +268,13 @@ static inline void got_begin(struct world *w, const uint8_t *payload, size_t len
 static inline void saw_payload(struct world *w, const uint8_t *payload)
 {
 	if (payload[0] == PAGE_RANGE_VERSION) {
-		assert_false(w->deaf);
 		w->ranges++;
 		return;
 	}
 	assert_true(payload[0] == PAGE_RECORD_VERSION ||
 		    payload[0] == PAGE_COLUMNS_VERSION);
 	if (payload[0] == PAGE_COLUMNS_VERSION) {
-		assert_true(!w->deaf && !(w->never_packed && payload[1] != 0));
+		assert_true(!(w->never_packed && payload[1] != 0));
 		w->packed += payload[1] != 0;
 		w->columns++;
 	}
@@ -310,7 +306,7 @@ static inline bool deliver(struct world *w)
 						 h.payload_bytes), 0);
 		break;
 	case WIRE_OUTPUT:
-		assert_true(w->open && !w->deaf);
+		assert_true(w->open);
 		assert_int_equal(receiver_output(w->receiver, payload,
 						 h.payload_bytes), 0);
 		break;

@@ -62,7 +62,7 @@ static void a_check_that_gets_no_answer_expires(__attribute__((unused)) void **s
 	assert_non_null(strstr(unfit(&env, ROLE_PRIMARY), "a: the check 'disks' is more than"));
 }
 
-static void a_peers_sentence_counts_only_without_a_kind(__attribute__((unused)) void **state)
+static void a_peers_kind_counts_and_not_its_sentence(__attribute__((unused)) void **state)
 {
 	static const struct {
 		struct wire_fitness sent;
@@ -71,12 +71,10 @@ static void a_peers_sentence_counts_only_without_a_kind(__attribute__((unused)) 
 		{ { "failover: a file of this name", UNFIT_FOR_TAKEOVER }, UNFIT_FOR_TAKEOVER },
 		{ { "any words", UNFIT_FOR_FAILOVER }, UNFIT_FOR_FAILOVER },
 		{ { "of a later version", 200 }, UNFIT_FOR_TAKEOVER },
-		{ { "failover: as 0.3.0 says it", 0 }, UNFIT_FOR_FAILOVER },
-		{ { "disks: as 0.3.0 says it", 0 }, UNFIT_DISKS_CHANGED },
 		{ { "any words", 0 }, UNFIT_FOR_TAKEOVER },
 		{ { "", 0 }, UNFIT_NOT },
 	};
-	struct fitness_link link = { .agreed = true };
+	struct fitness_link link = {};
 	struct env env = { .cfg = &cfg };
 
 	for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -95,7 +93,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_old_verdict_fails_by_name),
 		cmocka_unit_test(a_check_that_gets_no_answer_expires),
-		cmocka_unit_test(a_peers_sentence_counts_only_without_a_kind),
+		cmocka_unit_test(a_peers_kind_counts_and_not_its_sentence),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

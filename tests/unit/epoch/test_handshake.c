@@ -27,6 +27,7 @@ static struct wire_hello hello(const char *node, int role, uint64_t generation,
 		.version_min = 1, .version_max = 1, .role = (uint8_t)role,
 		.ticket_state = (uint8_t)ticket, .page_bytes = 4096,
 		.npages = 1000, .generation = generation,
+		.capabilities = HANDSHAKE_CAPABILITIES,
 	};
 
 	strcpy(h.vm, "vm");
@@ -65,8 +66,7 @@ static void refused(const struct wire_hello *local,
 	struct wire_refuse r;
 
 	assert_int_equal(judge(local, remote, &r), HANDSHAKE_REFUSE);
-	assert_string_equal(wire_refusal_to_str(r.code),
-			    wire_refusal_to_str(code));
+	assert_int_equal(r.code, code);
 }
 
 static void a_primary_and_its_backup_agree(void **state)
@@ -87,9 +87,9 @@ static void both_have_the_same_arbiter(void **state)
 	struct wire_refuse r;
 
 	(void)state;
-	a.capabilities = b.capabilities = HANDSHAKE_BY_WITNESSES;
+	a.capabilities = b.capabilities = HANDSHAKE_CAPABILITIES | HANDSHAKE_BY_WITNESSES;
 	assert_int_equal(judge(&a, &b, &r), HANDSHAKE_OK);
-	b.capabilities = HANDSHAKE_BY_OPERATOR;
+	b.capabilities = HANDSHAKE_CAPABILITIES | HANDSHAKE_BY_OPERATOR;
 	refused(&a, &b, WIRE_REFUSE_GEOMETRY);
 	refused(&b, &a, WIRE_REFUSE_GEOMETRY);
 }
@@ -308,8 +308,7 @@ static void roles_and_tickets_are_judged_as_in_the_table(void **state)
 		enum handshake_verdict v = judge(&l, &r, &refuse);
 
 		if (v != rows[i].verdict || refuse.code != rows[i].code)
-			fail_msg("row %zu: verdict %d, code %s", i, (int)v,
-				 wire_refusal_to_str(refuse.code));
+			fail_msg("row %zu: verdict %d, code %u", i, (int)v, refuse.code);
 	}
 }
 
@@ -434,7 +433,7 @@ static void an_unknown_machine_is_not_told(void **state)
 
 	(void)state;
 	handshake_tell_machine(&a, 0);
-	assert_int_equal(a.capabilities, 0);
+	assert_int_equal(a.capabilities, HANDSHAKE_CAPABILITIES);
 }
 
 static void an_old_primary_steps_down_whatever_its_machine(void **state)
@@ -472,9 +471,26 @@ static void a_removed_vm_pairs_with_no_new_one(void **state)
 	assert_int_equal(judge(&fresh, &old, &r), HANDSHAKE_OK);
 }
 
+/* The capabilities are those of 0.4.0 and 0.5.0. */
+static void a_peer_before_the_floor_is_told_the_way(void **state)
+{
+	struct wire_hello a = hello("a", WIRE_ROLE_PRIMARY, 1, WIRE_TICKET_ALONE);
+	struct wire_hello b = hello("b", WIRE_ROLE_BACKUP, 0, WIRE_TICKET_NONE);
+	struct wire_refuse r;
+
+	(void)state;
+	b.capabilities = 0x07c0b07f;
+	assert_int_equal(handshake_judge(&a, &b, "b", &r), HANDSHAKE_REFUSE);
+	assert_non_null(strstr(r.text, "b is older than version 0.5.0: upgrade it by way of 0.5.0"));
+	assert_false(handshake_refusal_is_final(&r, &a));
+	b.capabilities = 0x27c0b07f;
+	assert_int_equal(handshake_judge(&a, &b, "b", &r), HANDSHAKE_OK);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_peer_before_the_floor_is_told_the_way),
 		cmocka_unit_test(a_primary_and_its_backup_agree),
 		cmocka_unit_test(both_have_the_same_arbiter),
 		cmocka_unit_test(versions_must_overlap),

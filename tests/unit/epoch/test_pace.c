@@ -20,11 +20,11 @@ static void what_is_told_makes_room(void **state)
 	struct pace p;
 
 	(void)state;
-	pace_start(&p, PACE_TOLD_RECORDS_OLD);
+	pace_start(&p);
 	assert_true(pace_may_send(&p));
-	pace_sent(&p, PACE_TOLD_RECORDS_OLD + 1);
+	pace_sent(&p, PACE_TOLD_RECORDS + PACE_AHEAD_RECORDS + 1);
 	assert_false(pace_may_send(&p));
-	pace_told(&p, PACE_TOLD_RECORDS_OLD + 2); /* cannot be */
+	pace_told(&p, PACE_TOLD_RECORDS + PACE_AHEAD_RECORDS + 2); /* cannot be */
 	pace_told(&p, UINT64_MAX);
 	assert_false(pace_may_send(&p));
 	pace_told(&p, 1);
@@ -38,19 +38,15 @@ static void a_long_link_has_more_under_way(void **state)
 	struct pace p;
 
 	(void)state;
-	pace_start(&p, PACE_TOLD_RECORDS);
+	pace_start(&p);
 	pace_widen(&p, 10000);
 	pace_sent(&p, PACE_TOLD_RECORDS + PACE_AHEAD_RECORDS + 10000);
 	assert_true(pace_may_send(&p));
 	pace_sent(&p, 1);
 	assert_false(pace_may_send(&p));
-	pace_start(&p, PACE_TOLD_RECORDS);
+	pace_start(&p);
 	pace_widen(&p, UINT32_MAX);
 	pace_sent(&p, PACE_TOLD_RECORDS + PACE_AHEAD_RECORDS + PACE_LONG_RECORDS + 1);
-	assert_false(pace_may_send(&p));
-	pace_start(&p, PACE_TOLD_RECORDS_OLD);
-	pace_widen(&p, 10000);
-	pace_sent(&p, PACE_TOLD_RECORDS_OLD + 1);
 	assert_false(pace_may_send(&p));
 }
 
@@ -59,7 +55,7 @@ static void progress_is_that_of_the_oldest_epoch(void **state)
 	struct pace p;
 
 	(void)state;
-	pace_start(&p, PACE_TOLD_RECORDS);
+	pace_start(&p);
 	for (uint64_t epoch = 1; epoch <= INFLIGHT_MAX + 1; epoch++) {
 		pace_sent(&p, 1000);
 		pace_ended(&p, epoch);
@@ -78,29 +74,25 @@ static void progress_is_that_of_the_oldest_epoch(void **state)
 /* A backup that tells only when it must; whatever the frames, it goes on. */
 static void it_never_gets_stuck(void **state)
 {
-	static const uint64_t often[] = { PACE_TOLD_RECORDS,
-					  PACE_TOLD_RECORDS_OLD };
-
 	(void)state;
-	for (size_t i = 0; i < ARRAY_LEN(often); i++)
-		for (uint64_t frame = 1; frame <= 1024; frame += 341) {
-			uint64_t got = 0, told = 0;
-			struct pace p;
+	for (uint64_t frame = 1; frame <= 1024; frame += 341) {
+		uint64_t got = 0, told = 0;
+		struct pace p;
 
-			pace_start(&p, often[i]);
-			while (got < 100000) {
-				assert_true(pace_may_send(&p));
-				while (pace_may_send(&p)) {
-					pace_sent(&p, frame);
-					got += frame;
-					if (got - told < often[i])
-						continue;
-					told = got;
-					pace_told(&p, told);
-					break;
-				}
+		pace_start(&p);
+		while (got < 100000) {
+			assert_true(pace_may_send(&p));
+			while (pace_may_send(&p)) {
+				pace_sent(&p, frame);
+				got += frame;
+				if (got - told < PACE_TOLD_RECORDS)
+					continue;
+				told = got;
+				pace_told(&p, told);
+				break;
 			}
 		}
+	}
 }
 
 /* ---- the sender keeps to it ---- */
@@ -130,7 +122,7 @@ static void on_sent(void *ctx, uint64_t epoch, uint64_t chain)
 }
 
 /* However well they pack and however much room the connection has. */
-static void empty_pages_wait_for_the_backup(void **state)
+static void nearly_empty_pages_wait_for_the_backup(void **state)
 {
 	static const struct sender_events events = {
 		.live_done = on_live_done, .output = on_output, .sent = on_sent,
@@ -148,6 +140,8 @@ static void empty_pages_wait_for_the_backup(void **state)
 
 	(void)state;
 	assert_true(c != NULL && ram != NULL);
+	for (size_t i = 0; i < NPAGES; i++)
+		ram[i * REMUS_PAGE_SIZE] = 1;
 	p.ram = ram;
 	c->max = sizeof(c->queue);
 	assert_int_equal(page_bitmap_init(&todo, NPAGES), 0);
@@ -162,14 +156,17 @@ static void empty_pages_wait_for_the_backup(void **state)
 			;
 		left = page_bitmap_count(&todo);
 		assert_true(NPAGES - left - told <=
-			    PACE_TOLD_RECORDS_OLD + SENDER_SLICE_PAGES);
+			    PACE_TOLD_RECORDS + PACE_AHEAD_RECORDS + SENDER_SLICE_PAGES);
 		/* room() comes for other reasons, and changes nothing */
 		sender_room(s);
 		while (fake_turn())
 			;
 		assert_int_equal(page_bitmap_count(&todo), left);
+		assert_true(NPAGES - left > told);
+		c->used = 0;
 		told = NPAGES - left;
 		sender_progress(s, told);
+		sender_room(s);
 		waits++;
 	}
 	assert_true(waits > 3);
@@ -224,7 +221,7 @@ int main(void)
 		cmocka_unit_test(a_long_link_has_more_under_way),
 		cmocka_unit_test(progress_is_that_of_the_oldest_epoch),
 		cmocka_unit_test(it_never_gets_stuck),
-		cmocka_unit_test(empty_pages_wait_for_the_backup),
+		cmocka_unit_test(nearly_empty_pages_wait_for_the_backup),
 		cmocka_unit_test(little_is_sent_ahead_on_a_narrow_link),
 	};
 

@@ -282,8 +282,8 @@ static void a_turn_sends_no_more_than_a_slice(void **state)
 
 	(void)state;
 	w->conn.max = sizeof(w->conn.queue);
-	w->lacks = HANDSHAKE_CAP_RANGES;
-	memset(w->ram, 0, RAM_BYTES); /* small records */
+	for (size_t i = 0; i < RAM_BYTES; i++) /* small records, and no empty ranges */
+		w->ram[i] = i % REMUS_PAGE_SIZE == 0;
 	connect_link(w);
 	w->conn.on_reserve = NULL;
 	changing = NULL;
@@ -346,7 +346,7 @@ static void given_up_is_given_up_without_an_event(void **state)
 	sender_capture(w->sender, &w->capture);
 	assert_false(fake_turn());
 	w->conn.used = 0;
-	sender_set_conn(w->sender, &w->conn, WIRE_CAPABILITIES);
+	sender_set_conn(w->sender, &w->conn, HANDSHAKE_CAPABILITIES);
 	sender_room(w->sender);
 	assert_false(fake_turn());
 	assert_int_equal(w->conn.used, 0);
@@ -461,26 +461,17 @@ static uint64_t cost_of_a_word(struct world *w)
 	return (after.bytes_sent - before.bytes_sent) / NPAGES;
 }
 
-/* Also to backups of the releases before HANDSHAKE_CAP_HASHED. */
 static void pages_that_no_cache_holds_go_as_their_changed_parts(void **state)
 {
-	static const uint32_t lacks[] = { 0, HANDSHAKE_CAP_HASHED, WIRE_CAP_COLUMNS };
+	struct world *w = world_new(3, 8 * REMUS_PAGE_SIZE, RAM_BYTES, COMPRESSION_FAST);
 
 	(void)state;
-	for (size_t i = 0; i < ARRAY_LEN(lacks); i++) {
-		struct world *w = world_new(3, 8 * REMUS_PAGE_SIZE, RAM_BYTES, COMPRESSION_FAST);
-
-		w->lacks = lacks[i];
-		w->still = w->never_packed = true;
-		connect_link(w);
-		final_epoch(w);
-		assert_int_equal(w->columns, 0);
-		if (lacks[i] == WIRE_CAP_COLUMNS)
-			assert_true(cost_of_a_word(w) > 4000 && w->columns == 0);
-		else
-			assert_in_range(cost_of_a_word(w), 200, PAGE_GROUP_BYTES + 16);
-		world_free(w);
-	}
+	w->still = w->never_packed = true;
+	connect_link(w);
+	final_epoch(w);
+	assert_int_equal(w->columns, 0);
+	assert_in_range(cost_of_a_word(w), 200, PAGE_GROUP_BYTES + 16);
+	world_free(w);
 }
 
 /* The first copy over a link of 10 MB/s. */

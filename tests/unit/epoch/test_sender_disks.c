@@ -48,6 +48,10 @@ static void on_live_done(__attribute__((unused)) void *ctx)
 		begin_pass();
 }
 
+static void on_output(void *, uint64_t, struct segments *)
+{
+}
+
 static void on_sent(__attribute__((unused)) void *ctx, __attribute__((unused)) uint64_t epoch,
 		    __attribute__((unused)) uint64_t chain)
 {
@@ -63,13 +67,13 @@ static void carry_frames(unsigned int frames)
 	}
 }
 
-static void connect_with(uint32_t capabilities)
+static void connect_backup(void)
 {
 	conn->used = 0;
 	conn->max = 1 << 20;
 	conn->allowed = 32 << 10;
 	passes = writes = 0;
-	sender_set_conn(sender, conn, HANDSHAKE_CAP_HASHED | capabilities);
+	sender_set_conn(sender, conn, HANDSHAKE_CAPABILITIES);
 	sender_set_disks(sender, (struct disk_link *)(void *)&writes);
 }
 
@@ -81,13 +85,9 @@ static void send_first_epoch(void)
 	carry_frames(10);
 }
 
-static void writes_stream_after_an_epoch_to_a_backup_that_takes_them(
-	__attribute__((unused)) void **state)
+static void writes_stream_after_an_epoch(__attribute__((unused)) void **state)
 {
-	connect_with(0);
-	send_first_epoch();
-	assert_int_equal(writes, 0);
-	connect_with(HANDSHAKE_CAP_DISK_STREAM);
+	connect_backup();
 	carry_frames(10);
 	assert_int_equal(writes, 0);
 	send_first_epoch();
@@ -96,7 +96,7 @@ static void writes_stream_after_an_epoch_to_a_backup_that_takes_them(
 
 static void pages_and_writes_take_turns(__attribute__((unused)) void **state)
 {
-	connect_with(HANDSHAKE_CAP_DISK_STREAM);
+	connect_backup();
 	send_first_epoch();
 	sender_begin(sender, 1, 2, false, 0, &sent);
 	begin_pass();
@@ -113,10 +113,12 @@ static void pages_and_writes_take_turns(__attribute__((unused)) void **state)
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test(writes_stream_after_an_epoch_to_a_backup_that_takes_them),
+		cmocka_unit_test(writes_stream_after_an_epoch),
 		cmocka_unit_test(pages_and_writes_take_turns),
 	};
-	static const struct sender_events events = { .live_done = on_live_done, .sent = on_sent };
+	static const struct sender_events events = { .live_done = on_live_done,
+						     .output = on_output,
+						     .sent = on_sent };
 	static uint8_t ram[NPAGES * REMUS_PAGE_SIZE];
 	const struct sender_params p = { .ram = ram,
 					 .npages = NPAGES,

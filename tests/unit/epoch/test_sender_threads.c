@@ -28,13 +28,11 @@ static void be_late(bool in_loops_thread)
 		usleep(50);
 }
 
-static struct world *protected(unsigned int threads, uint64_t cache_bytes, enum compression c,
-			       uint32_t lacks)
+static struct world *protected(unsigned int threads, uint64_t cache_bytes, enum compression c)
 {
 	struct world *w = world_of_threads(threads, 11, cache_bytes, RAM_BYTES, c);
 
 	w->still = true;
-	w->lacks = lacks;
 	connect_link(w);
 	final_epoch(w);
 	written_apart = 0;
@@ -55,7 +53,7 @@ static void threads_share_captures_and_live_passes(void **state)
 	(void)state;
 	for (size_t i = 0; i < 2 * ARRAY_LEN(threads); i++) {
 		struct world *w = protected(threads[i / 2], RAM_BYTES / (1 + i % 3),
-					    i % 2 ? COMPRESSION_TIGHT : COMPRESSION_FAST, 0);
+					    i % 2 ? COMPRESSION_TIGHT : COMPRESSION_FAST);
 
 		before_writing = be_late;
 		write_all(w);
@@ -71,27 +69,22 @@ static void threads_share_captures_and_live_passes(void **state)
 	}
 }
 
-/* The same for a backup whose digest only one thread can make. */
-static void small_work_stays_with_the_loop(void **state)
+static void small_work_stays_with_the_loop(void **)
 {
-	for (int older = 0; older <= 1; older++) {
-		struct world *w = protected(4, RAM_BYTES, COMPRESSION_TIGHT,
-					    older ? HANDSHAKE_CAP_HASHED : 0);
+	struct world *w = protected(4, RAM_BYTES, COMPRESSION_TIGHT);
 
-		for (int i = 0; i < 20; i++) {
-			page_bitmap_set_range(&w->dirty, 0, older ? NPAGES : 255);
-			final_epoch(w);
-		}
-		assert_int_equal(written_apart, 0);
-		world_free(w);
+	for (int i = 0; i < 20; i++) {
+		page_bitmap_set_range(&w->dirty, 0, 255);
+		final_epoch(w);
 	}
-	(void)state;
+	assert_int_equal(written_apart, 0);
+	world_free(w);
 }
 
 /* A pass of which other threads have made frames, and those wait for room. */
 static struct world *world_in_the_middle(void)
 {
-	struct world *w = protected(2, RAM_BYTES, COMPRESSION_TIGHT, 0);
+	struct world *w = protected(2, RAM_BYTES, COMPRESSION_TIGHT);
 
 	fill(w, w->ram, RAM_BYTES);
 	page_bitmap_set_all(&w->dirty);

@@ -513,9 +513,6 @@ static void names_of_types_and_refusals(void **state)
 			    "HANDOVER_ACK");
 	assert_string_equal(wire_type_to_str(0), "?");
 	assert_string_equal(wire_type_to_str(WIRE_DISK_END + 1), "?");
-	assert_string_equal(wire_refusal_to_str(WIRE_REFUSE_DIGEST), "digest");
-	assert_string_equal(wire_refusal_to_str(0), "?");
-	assert_string_equal(wire_refusal_to_str(WIRE_REFUSE_ENDED + 1), "?");
 }
 
 /* --corpus DIR: write one seed for fuzz_wire per golden frame, and no test. */

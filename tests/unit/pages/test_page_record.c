@@ -19,6 +19,18 @@
 
 #define PAGE REMUS_PAGE_SIZE
 
+static const char *page_kind_to_str(unsigned int kind)
+{
+	static const char *const names[PAGE_KINDS] = {
+		[PAGE_SAME] = "same",
+		[PAGE_ZERO] = "zero",
+		[PAGE_DELTA] = "delta",
+		[PAGE_RAW] = "raw",
+	};
+
+	return kind < PAGE_KINDS ? names[kind] : "?";
+}
+
 static const uint8_t zero_page[PAGE];
 static const uint8_t garbage[PAGE] = { 0xa5, 1, 2 };
 static uint8_t buf[WIRE_PAYLOAD_MAX + 4096];

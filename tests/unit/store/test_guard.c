@@ -153,17 +153,13 @@ static void other_disks_are_new_or_replaced(void **state)
 	assert_int_equal(reopen(GUARD_NO_LEGACY).condition, DISKS_REPLACED);
 }
 
-static void the_order_is_lost_with_an_old_peer_and_found_with_a_new_one(void **state)
+static void disks_without_an_order_get_one_from_their_first_backup(void **state)
 {
 	(void)state;
 	first_open(1, GUARD_LEGACY_SAME);
-	assert_int_equal(guard_share(guard, true), 0);
+	assert_int_equal(guard_share(guard), 0);
 	assert_int_equal(summary().lineage.flags, LINEAGE_UPGRADED);
 	assert_int_not_equal(summary().lineage.family, 0);
-	assert_int_equal(guard_share(guard, false), 0);
-	assert_int_equal(summary().lineage.flags, LINEAGE_UPGRADED | LINEAGE_UNORDERED);
-	assert_int_equal(guard_adopt(guard, NULL), 0);
-	assert_int_equal(summary().lineage.flags, LINEAGE_PAIRED | LINEAGE_UNORDERED);
 }
 
 static void its_writes_after_a_downgrade_are_no_change(void **state)
@@ -311,7 +307,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(disks_that_it_had_paired_are_known_and_verified),
 		cmocka_unit_test(other_disks_are_new_or_replaced),
-		cmocka_unit_test(the_order_is_lost_with_an_old_peer_and_found_with_a_new_one),
+		cmocka_unit_test(disks_without_an_order_get_one_from_their_first_backup),
 		cmocka_unit_test(its_writes_after_a_downgrade_are_no_change),
 		cmocka_unit_test(a_store_that_is_killed_after_an_hour_of_writing_raises_no_alarm),
 		cmocka_unit_test(times_prove_this_much),

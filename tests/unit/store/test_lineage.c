@@ -97,7 +97,7 @@ static void hexadecimal_digits_come_back_and_no_part_of_them(void **state)
 	}
 }
 
-static void the_progress_follows_only_for_a_peer_that_takes_it(void **state)
+static void the_progress_follows_the_summary(void **state)
 {
 	struct disk_summary with = sample, s;
 	uint8_t data[DISK_SUMMARY_BYTES_MAX];
@@ -106,8 +106,7 @@ static void the_progress_follows_only_for_a_peer_that_takes_it(void **state)
 	(void)state;
 	with.has_progress = true;
 	with.progress = (struct disk_progress){ 1, { 2, 3 }, 4, 5, 6 };
-	assert_int_equal(disk_summary_put_for(data, &with, false), DISK_SUMMARY_BYTES);
-	assert_int_equal(disk_summary_put_for(data, &with, true), sizeof(data));
+	assert_int_equal(disk_summary_put_all(data, &with), sizeof(data));
 	assert_memory_equal(data + DISK_SUMMARY_BYTES + 24, "\4\0\0\0\0\0\0\0\5", 9);
 	disk_summary_to_hex(hex, &with);
 	assert_int_equal(hex[2 * DISK_SUMMARY_BYTES], ',');
@@ -319,7 +318,7 @@ int main(void)
 		cmocka_unit_test(a_summary_comes_back_and_no_part_of_it),
 		cmocka_unit_test(a_flipped_bit_is_refused_or_kept),
 		cmocka_unit_test(hexadecimal_digits_come_back_and_no_part_of_them),
-		cmocka_unit_test(the_progress_follows_only_for_a_peer_that_takes_it),
+		cmocka_unit_test(the_progress_follows_the_summary),
 		cmocka_unit_test(disks_that_went_back_neither_boot_nor_overwrite),
 		cmocka_unit_test(an_unshared_id_does_not_outlast_a_departure),
 		cmocka_unit_test(an_old_ancestor_is_included_unless_it_went_its_own_way),

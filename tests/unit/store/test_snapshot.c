@@ -71,47 +71,6 @@ static void write_somewhere(void)
 		assert_int_equal(store_file_write(&front, at, data, n), 0);
 }
 
-static void a_copy_is_the_disk_as_it_was(void **state)
-{
-	static uint8_t was[BYTES];
-
-	(void)state;
-	for (int round = 0; round < ROUNDS; round++) {
-		int rc;
-
-		memset(out.bytes, 0, BYTES);
-		memcpy(was, disk.bytes, BYTES);
-		assert_int_equal(snapshot_begin(&snapshot, &out_file), 0);
-		assert_int_equal(snapshot_begin(&snapshot, &out_file), -EBUSY);
-		do {
-			for (unsigned int n = draw(6); n > 0; n--)
-				write_somewhere();
-			rc = snapshot_step(&snapshot);
-		} while (rc == 1);
-		assert_int_equal(rc, 0);
-		write_somewhere();
-		snapshot_end(&snapshot);
-		write_somewhere();
-		assert_memory_equal(out.bytes, was, BYTES);
-	}
-}
-
-static void a_long_hole_is_passed_at_once(void **state)
-{
-	(void)state;
-	memset(disk.bytes, 0, BYTES - 1);
-	disk.bytes[BYTES - 1] = 1;
-	holes_asked = 0;
-	assert_int_equal(snapshot_begin(&snapshot, &out_file), 0);
-	assert_int_equal(snapshot_step(&snapshot), 0);
-	assert_in_range(holes_asked, 1, 2);
-	assert_int_equal(store_file_write(&front, 0, "a", 1), 0);
-	assert_int_equal(store_file_write(&front, 0, "b", 1), 0);
-	snapshot_end(&snapshot);
-	assert_int_equal(out.bytes[0], 0);
-	assert_int_equal(out.bytes[BYTES - 1], 1);
-}
-
 static void its_errors_reach_no_writer(void **state)
 {
 	(void)state;
@@ -119,9 +78,7 @@ static void its_errors_reach_no_writer(void **state)
 	out.fail_writes = -ENOSPC;
 	for (int n = 0; n < 10; n++)
 		write_somewhere();
-	while (snapshot_step(&snapshot) == 1)
-		;
-	assert_int_equal(snapshot_step(&snapshot), -ENOSPC);
+	assert_int_equal(snapshot_pass(&snapshot, BYTES), -ENOSPC);
 	snapshot_end(&snapshot);
 	write_somewhere();
 }
@@ -154,8 +111,6 @@ static void what_is_read_in_place_is_the_disk_as_it_was(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(a_copy_is_the_disk_as_it_was),
-		TEST(a_long_hole_is_passed_at_once),
 		TEST(what_is_read_in_place_is_the_disk_as_it_was),
 		TEST(its_errors_reach_no_writer),
 	};

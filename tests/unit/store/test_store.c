@@ -27,6 +27,7 @@
 #include "store_bell.h"
 #include "store_control.h"
 #include "store_faults.h"
+#include "store_lend.h"
 #include "store_page.h"
 #include "store_priv.h"
 #include "store_socket.h"
@@ -378,23 +379,6 @@ static void *count(void *ctx)
 	return NULL;
 }
 
-static bool is_wanted(void *ctx)
-{
-	(void)ctx;
-	return true;
-}
-
-static uint64_t counted(const char *path)
-{
-	uint64_t n = 0;
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-	assert_int_equal(pread(fd, &n, sizeof(n), THREADS * AREA - 512), sizeof(n));
-	close(fd);
-	assert_int_equal(remove(path), 0);
-	return n;
-}
-
 static void images_of_all_disks_are_of_one_moment(void **state)
 {
 	char other[100], image[2][104], err[300] = "";
@@ -404,6 +388,7 @@ static void images_of_all_disks_are_of_one_moment(void **state)
 				  .state = state_dir, .memory_bytes = 4 * CHUNK_BYTES,
 				  .say = say };
 	struct counter counter = { 0 };
+	struct store_loan *loan;
 	pthread_t thread;
 
 	(void)state;
@@ -422,20 +407,22 @@ static void images_of_all_disks_are_of_one_moment(void **state)
 			to[d].fd = open(image[d], O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC,
 					0600);
 		}
-		assert_int_equal(store_snapshot(counter.store, to, 2, is_wanted, NULL,
-						err, sizeof(err)), 0);
+		assert_int_equal(store_lend(counter.store, to, 2, &loan, err, sizeof(err)), 0);
+		for (unsigned int d = 0; d < 2; d++)
+			assert_int_equal(store_lent_read(counter.store, d, THREADS * AREA - 512, &n[d],
+							 sizeof(n[d])), 0);
+		store_loan_end(loan);
 		for (unsigned int d = 0; d < 2; d++) {
 			close(to[d].fd);
-			n[d] = counted(image[d]);
+			assert_int_equal(remove(image[d]), 0);
 		}
 		assert_in_range(n[0], before, UINT64_MAX);
 		assert_in_range(n[0] - n[1], 0, 1);
 	}
 	atomic_store(&counter.stop, true);
 	pthread_join(thread, NULL);
-	assert_int_equal(store_snapshot(counter.store,
-					&(struct store_image){ "vdc", -1 }, 1, is_wanted,
-					NULL, err, sizeof(err)), -ENOENT);
+	assert_int_equal(store_lend(counter.store, &(struct store_image){ "vdc", -1 }, 1, &loan,
+				    err, sizeof(err)), -ENOENT);
 	store_close(counter.store);
 }
 
@@ -474,15 +461,16 @@ static void expect_with_file(const char *earlier, char *line, const char *expect
 static void a_file_stays_for_its_line(void **state)
 {
 	(void)state;
-	expect_with_file("valve close\n", (char[]){ "snapshot vda\n" }, "ok\nok\n");
+	expect_with_file("valve close\n", (char[]){ "lend 0 vda\n" },
+			 "ok\nok\nerror the copy has stood still for too long, and was given up\n");
 	expect_with_file("hold\n", (char[]){ "bell\n" }, "ok\nok\n"); /* with a file it means more */
 }
 
 static void a_snapshot_needs_a_file_for_each_disk(void **state)
 {
 	(void)state;
-	expect_with_file("valve close\n", (char[]){ "snapshot vda vdb\n" },
-			 "ok\nerror snapshot takes names of disks, and a file with each\n");
+	expect_with_file("valve close\n", (char[]){ "lend 0 vda vdb\n" },
+			 "ok\nerror lend takes names of disks, and a file with each\n");
 }
 
 /* QEMU ignores the result of the flush that it makes for a pause. */

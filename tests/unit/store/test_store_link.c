@@ -40,7 +40,7 @@ static uint64_t disk_bytes[DISKS] = { (6 << 20) };
 
 static char dir[64];
 static unsigned int seed;
-static bool checks, streams; /* STORE_PEER_... */
+static bool streams; /* the guest writes more at once */
 static bool verbose, shared; /* both nodes have the same disks */
 
 #define tell(...) (void)(verbose && (printf(__VA_ARGS__), putchar('\n')))
@@ -139,7 +139,7 @@ static void link_up(struct node *n, unsigned int type, uint64_t memory)
 	n->taken = 0;
 	n->failed[0] = '\0';
 	assert_int_equal(pthread_create(&n->thread, NULL, run_link, n), 0);
-	put_number(n, type, memory | (checks ? STORE_PEER_CHECKS : 0) | (streams ? STORE_PEER_STREAMS : 0));
+	put_number(n, type, memory | STORE_PEER_CURRENT);
 }
 
 static void stop(struct node *n)
@@ -387,6 +387,7 @@ static void take_over(void)
 {
 	uint64_t epoch = other->memory;
 	struct node *was = owner;
+	const bool loses_writes = !shared && goes_through(); /* only an administrator does that */
 
 	tell("  %c takes over from epoch %" PRIu64, other->name, epoch);
 	if (draw(2) == 0) {
@@ -405,6 +406,8 @@ static void take_over(void)
 	assert_int_equal(kept[epoch % KEPT].epoch, epoch);
 	memcpy(guest, kept[epoch % KEPT].disks, sizeof(guest));
 	expect_disks(owner, guest, "takeover");
+	if (loses_writes)
+		assert_int_equal(store_name_source(owner->store, (uint64_t)time(NULL) * 1000 + 1000), 0);
 	if (draw(2) == 0)
 		guest_writes();
 	/* Or it is protected again before it may go on alone. */
@@ -542,7 +545,7 @@ static int setup(void **state)
 
 static int setup_shared(void **state)
 {
-	shared = checks = true;
+	shared = true;
 	return setup(state);
 }
 
@@ -561,7 +564,7 @@ static int teardown(void **state)
 	for (unsigned int i = 0; i < in_use; i++)
 		stop(&nodes[i]);
 	snprintf(command, sizeof(command), "rm -r %s", dir);
-	shared = checks = streams = false;
+	shared = streams = false;
 	in_use = 2;
 	formers = 0;
 	return system(command);
@@ -755,15 +758,6 @@ static void a_world_wide_name_needs_no_probe(void **state)
 	assert_string_equal(store_shared_to_str(owner->store), "proven");
 }
 
-static void a_peer_without_checks_leaves_it_unproven(void **state)
-{
-	(void)state;
-	checks = false;
-	end_equal();
-	assert_string_equal(store_shared_to_str(owner->store), "unproven");
-	assert_string_equal(store_shared_to_str(other->store), "unproven");
-}
-
 /* ---- frames that are wrong ---- */
 enum harm { SPOIL, CUT, DROP, DOUBLE, HARMS };
 
@@ -912,8 +906,6 @@ static void what_others_wrote_meanwhile_is_copied_too(void **state)
  * yet. */
 static void the_backup_s_disk_may_be_the_larger_one(void **state)
 {
-	struct pollfd p[2];
-
 	(void)state;
 	seed = 11;
 	stop(other);
@@ -923,18 +915,6 @@ static void the_backup_s_disk_may_be_the_larger_one(void **state)
 		guest_writes();
 		end_equal();
 	}
-
-	link_up(owner, STORE_FRAME_TAKE, 0);
-	link_up(other, STORE_FRAME_SEND, 0);
-	p[0] = (struct pollfd){ .fd = owner->fd, .events = POLLIN };
-	p[1] = (struct pollfd){ .fd = other->fd, .events = POLLIN };
-	while (other->failed[0] == '\0' && poll(p, 2, 120000) > 0 &&
-	       ((p[0].revents | p[1].revents) & POLLIN) != 0) {
-		forward(owner, other);
-		forward(other, owner);
-	}
-	if (strstr(other->failed, "enlarge it there") == NULL)
-		fail_msg("it says '%s', and the backup '%s'", other->failed, owner->failed);
 }
 
 /* ---- former copies ---- */
@@ -1128,7 +1108,6 @@ int main(int argc, char **argv)
 		SHARED(a_probe_is_hidden_and_removed_whoever_fails),
 		SHARED(the_guest_may_overwrite_a_probe),
 		SHARED(a_world_wide_name_needs_no_probe),
-		SHARED(a_peer_without_checks_leaves_it_unproven),
 		SHARED(shared_disks_have_the_order_of_the_guest),
 		SHARED(shared_disks_are_the_guest_s_whatever_fails),
 	};

@@ -26,8 +26,7 @@
 #define BAD_SECTOR "a sector that cannot be read"
 
 constexpr uint64_t PLACE = 25 * UNIT; /* a unit with data, between the samples */
-constexpr uint64_t CURRENT = STORE_PEER_CHECKS | STORE_PEER_CHANGES | STORE_PEER_STREAMS |
-			     STORE_PEER_PLACES;
+constexpr uint64_t CURRENT = STORE_PEER_ALL;
 constexpr uint64_t WITHOUT_PLACES = CURRENT & ~STORE_PEER_PLACES; /* version 0.5.0 */
 
 static const uint64_t disk_bytes[DISKS] = { 1200 * MB, DATA_BYTES + 1536 };
@@ -901,25 +900,6 @@ static void the_rate_is_a_bound(void **state)
 	assert_true(now_boot_ms() - began >= (2 * DATA_BYTES - rate / 32) * 1000 / rate);
 }
 
-static void a_peer_without_checks_gets_no_message(void **state)
-{
-	char err[200];
-
-	(void)state;
-	cut();
-	assert_int_equal(verify_request(primary->store, err, sizeof(err)), -ENOTCONN);
-	primary->store->unguarded++;
-	state_bytes = 0;
-	connect_with(0);
-	assert_int_equal(status(primary).phase, VERIFY_PHASE_WAITING);
-	for (struct node *n = nodes; n < nodes + 2; n++) {
-		assert_int_equal(verify_request(n->store, err, sizeof(err)), -ENOTCONN);
-		assert_non_null(strstr(err, "upgrade"));
-	}
-	checkpoint();
-	assert_int_equal(state_bytes, 0);
-}
-
 static void a_range_outside_the_disks_ends_the_link(void **state)
 {
 	static struct verify_ask ask = { .id = 3,
@@ -974,7 +954,6 @@ int main(void)
 		CASE(a_known_place_is_repaired_before_a_pass_comes),
 		CASE(a_read_error_is_served_from_the_backup_and_mended),
 		CASE(a_read_error_is_not_served_with_wrong_data),
-		CASE(a_peer_without_checks_gets_no_message),
 		CASE(a_range_outside_the_disks_ends_the_link),
 	};
 

@@ -273,7 +273,7 @@ static void messages_of_any_bytes(void **state)
 static void the_status_word(void **state)
 {
 	static struct verify_status s = { VERIFY_PHASE_WAITING,
-					  VERIFY_OLD_PEER,
+					  VERIFY_RESYNC,
 					  UINT64_MAX,
 					  2,
 					  3,

@@ -230,8 +230,7 @@ static void only_its_holder_gives_a_lease_back(void **state)
 static void a_late_accept_gives_a_learner_no_vote(void **state)
 {
 	struct ticket_message m = { .question = TICKET_ACCEPT, .vm = "vm", .from = "a",
-				    .purpose = TICKET_FOR_READ, .value = prot_ab,
-				    .knows_rosters = true };
+				    .purpose = TICKET_FOR_READ, .value = prot_ab };
 	bool stores;
 
 	(void)state;

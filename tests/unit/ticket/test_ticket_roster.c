@@ -482,7 +482,6 @@ TEST(a_register_that_was_restored_gives_up_its_vote)
 	assert_int_equal(answer.stamp.standing, TICKET_VOTER);
 	assert_true(tell(0, &prepare, &answer));
 	assert_int_equal(answer.stamp.standing, TICKET_LEARNER);
-	assert_int_equal(answer.reply, TICKET_REFUSED_BAD); /* the proposer knows no rosters */
 }
 
 TEST(a_founder_that_the_roster_lacks_becomes_a_learner)

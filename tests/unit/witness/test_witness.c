@@ -590,7 +590,6 @@ static bool is_needed_with(uint64_t ballot, struct roster roster)
 {
 	struct ticket_message m = accept_alone(ballot, TICKET_FOR_ALONE, "alpha");
 
-	m.knows_rosters = true;
 	m.roster = roster;
 	assert_int_equal(ask_ticket("alpha", &m).reply, TICKET_ACCEPTED);
 	return witness_is_needed(w, now.boot_ms);

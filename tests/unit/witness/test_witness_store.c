@@ -81,6 +81,18 @@ static size_t get(const char *name, char *text, size_t bytes)
 	return n;
 }
 
+static void start_and_stop(void)
+{
+	struct ticket_acceptor a = {};
+	struct store s, second;
+
+	assert_int_equal(store_open(&s, &c, err, sizeof(err)), 0);
+	assert_int_equal(store_open(&second, &c, err, sizeof(err)), -EADDRINUSE);
+	assert_int_equal(store_load(&s, "web", &a, err, sizeof(err)), 0);
+	assert_int_equal(store_save(&s, "web", &a, err, sizeof(err)), 0);
+	store_close(&s);
+}
+
 static struct ticket_acceptor some(void)
 {
 	struct ticket_acceptor a;
@@ -101,7 +113,7 @@ static void what_is_saved_is_loaded(void **state)
 	struct store s;
 
 	(void)state;
-	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
+	start_and_stop();
 	assert_int_equal(store_open(&s, &c, err, sizeof(err)), 0);
 	memset(&b, 0, sizeof(b));
 	assert_int_equal(store_load(&s, "web", &b, err, sizeof(err)), 0);
@@ -109,35 +121,6 @@ static void what_is_saved_is_loaded(void **state)
 	assert_int_equal(store_save(&s, "web", &a, err, sizeof(err)), 0);
 	assert_int_equal(store_load(&s, "web", &b, err, sizeof(err)), 0);
 	assert_memory_equal(&a.stored, &b.stored, sizeof(a.stored));
-	store_close(&s);
-}
-
-static void it_is_made_once(void **state)
-{
-	(void)state;
-	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
-	assert_int_equal(store_init(&c, err, sizeof(err)), -EEXIST);
-	/* nor over a promise whose identity is gone */
-	unlink(file("identity"));
-	put("db.register", "{\"promised\":{\"n\":1,\"proposer\":"
-			   "\"0000000000000001\"},\"accepted\":{\"n\":0,"
-			   "\"proposer\":\"0000000000000000\"}}");
-	assert_int_equal(store_init(&c, err, sizeof(err)), -EEXIST);
-	put("db.register", "");
-	assert_int_equal(store_init(&c, err, sizeof(err)), -EEXIST);
-}
-
-static void an_init_that_was_cut_short_is_done_again(void **state)
-{
-	struct ticket_acceptor a;
-	struct store s;
-
-	(void)state;
-	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
-	unlink(file("identity"));
-	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
-	assert_int_equal(store_open(&s, &c, err, sizeof(err)), 0);
-	assert_int_equal(store_load(&s, "web", &a, err, sizeof(err)), 0);
 	store_close(&s);
 }
 
@@ -154,25 +137,6 @@ static void a_start_from_nothing_has_no_vote(void **state)
 	store_close(&s);
 }
 
-static void a_new_machine_is_added_by_name_only(void **state)
-{
-	struct ticket_acceptor a;
-	struct store s;
-
-	(void)state;
-	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
-	assert_int_equal(store_add(&c, "mail", err, sizeof(err)), -ENOENT);
-	strcpy(c.vm[c.vms++].name, "mail");
-	assert_int_equal(store_add(&c, "web", err, sizeof(err)), -EEXIST);
-	assert_int_equal(store_add(&c, "mail", err, sizeof(err)), 0);
-	assert_int_equal(store_open(&s, &c, err, sizeof(err)), 0);
-	assert_int_equal(store_load(&s, "mail", &a, err, sizeof(err)), 0);
-	/* two at a time do not run */
-	assert_int_equal(store_add(&c, "mail", err, sizeof(err)),
-			 -EADDRINUSE);
-	store_close(&s);
-}
-
 static void another_witnesses_state_is_refused(void **state)
 {
 	struct ticket_acceptor a;
@@ -180,7 +144,7 @@ static void another_witnesses_state_is_refused(void **state)
 	struct store s;
 
 	(void)state;
-	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
+	start_and_stop();
 	strcpy(c.name, "w2");
 	assert_int_equal(store_open(&s, &c, err, sizeof(err)), -EINVAL);
 	strcpy(c.name, "w1");
@@ -191,7 +155,9 @@ static void another_witnesses_state_is_refused(void **state)
 	store_close(&s);
 	unlink(file("identity"));
 	unlink(file("db.register"));
-	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
+	unlink(file("web.register"));
+	unlink(file("web.register.new"));
+	start_and_stop();
 	put("web.register", text); /* another id's */
 	assert_int_equal(store_open(&s, &c, err, sizeof(err)), 0);
 	assert_int_equal(store_load(&s, "web", &a, err, sizeof(err)),
@@ -207,7 +173,7 @@ static void every_damaged_file_is_refused(void **state)
 	size_t len;
 
 	(void)state;
-	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
+	start_and_stop();
 	assert_int_equal(store_open(&s, &c, err, sizeof(err)), 0);
 	assert_int_equal(store_save(&s, "web", &a, err, sizeof(err)), 0);
 	get("web.register", text, sizeof(text));
@@ -234,7 +200,7 @@ static void a_disk_that_fails_leaves_what_was_there(void **state)
 	struct store s;
 
 	(void)state;
-	assert_int_equal(store_init(&c, err, sizeof(err)), 0);
+	start_and_stop();
 	assert_int_equal(store_open(&s, &c, err, sizeof(err)), 0);
 	assert_int_equal(store_save(&s, "web", &a, err, sizeof(err)), 0);
 	/* The new content has no place: there is a directory. */
@@ -303,10 +269,7 @@ int main(void)
 #define T(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		T(what_is_saved_is_loaded),
-		T(it_is_made_once),
-		T(an_init_that_was_cut_short_is_done_again),
 		T(a_start_from_nothing_has_no_vote),
-		T(a_new_machine_is_added_by_name_only),
 		T(another_witnesses_state_is_refused),
 		T(every_damaged_file_is_refused),
 		T(a_power_cut_leaves_the_files_under_either_name),

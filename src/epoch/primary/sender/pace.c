@@ -3,17 +3,15 @@
 
 #include <string.h>
 
-void pace_start(struct pace *p, uint64_t told_records)
+void pace_start(struct pace *p)
 {
 	memset(p, 0, sizeof(*p));
-	p->max = told_records + (told_records < PACE_TOLD_RECORDS_OLD
-					 ? PACE_AHEAD_RECORDS : 0);
+	p->max = PACE_TOLD_RECORDS + PACE_AHEAD_RECORDS;
 }
 
 void pace_widen(struct pace *p, uint32_t rtt_us)
 {
-	if (p->max < PACE_TOLD_RECORDS_OLD) /* an old backup is deaf while it works */
-		p->max += rtt_us < PACE_LONG_RECORDS ? rtt_us : PACE_LONG_RECORDS;
+	p->max += rtt_us < PACE_LONG_RECORDS ? rtt_us : PACE_LONG_RECORDS;
 }
 
 bool pace_may_send(const struct pace *p)

@@ -3,8 +3,7 @@
  * pace.h - how far the primary may be ahead of what the backup has taken in.
  *
  * Pages that pack well take the backup longer than the link: a megabyte of frames
- * may be gigabytes of memory to write.  While it is at that it answers nothing, if
- * it is of an older version, and what is sent behind it waits: heartbeats and
+ * may be gigabytes of memory to write.  What is sent behind it waits meanwhile: heartbeats and
  * acknowledgements too.  So the primary counts page records, not bytes, and waits
  * for PROGRESS or ACK as soon as too many are under way.
  *
@@ -34,7 +33,7 @@ struct pace {
 };
 
 /* A new connection; the backup tells as often as that. */
-void pace_start(struct pace *p, uint64_t told_records);
+void pace_start(struct pace *p);
 /* After pace_start(): the link has this round trip.  A record more may be under way for each
  * microsecond, which is about as many as a backup can take in; at most PACE_LONG_RECORDS. */
 #define PACE_LONG_RECORDS 32768u

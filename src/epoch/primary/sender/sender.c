@@ -89,12 +89,7 @@ void sender_set_compression(struct sender *s, enum compression c)
 
 enum compression sender_mode(const struct sender *s)
 {
-	enum compression c = s->p.compression;
-
-	if (c == COMPRESSION_AUTO)
-		c = compression_now(&s->chooser);
-	return c == COMPRESSION_TIGHT && !s->takes_columns ? COMPRESSION_FAST
-							   : c;
+	return s->p.compression == COMPRESSION_AUTO ? compression_now(&s->chooser) : s->p.compression;
 }
 
 void sender_set_conn(struct sender *s, struct conn *c, uint32_t capabilities)
@@ -103,14 +98,8 @@ void sender_set_conn(struct sender *s, struct conn *c, uint32_t capabilities)
 	page_view_close(&s->view);
 	wait_for(s, NULL);
 	s->conn = c;
-	s->takes_output = (capabilities & WIRE_CAP_OUTPUT) != 0;
-	s->takes_columns = (capabilities & WIRE_CAP_COLUMNS) != 0;
-	s->takes_ranges = (capabilities & HANDSHAKE_CAP_RANGES) != 0;
-	s->takes_hashed = (capabilities & HANDSHAKE_CAP_HASHED) != 0;
-	s->takes_stream = (capabilities & HANDSHAKE_CAP_DISK_STREAM) != 0;
-	sender_blocks_connect(s, s->takes_hashed && (capabilities & HANDSHAKE_CAP_BLOCKS) != 0);
-	pace_start(&s->pace, s->takes_ranges ? PACE_TOLD_RECORDS
-					     : PACE_TOLD_RECORDS_OLD);
+	sender_blocks_connect(s, (capabilities & HANDSHAKE_CAP_BLOCKS) != 0);
+	pace_start(&s->pace);
 	if (c != NULL)
 		pace_widen(&s->pace, conn_path_rtt_us(c));
 	s->page_bytes = REMUS_PAGE_SIZE;
@@ -173,7 +162,7 @@ void sender_begin(struct sender *s, uint64_t stream, uint64_t epoch,
 		.stream = stream,
 		.epoch = epoch,
 		.flags = (direct ? WIRE_BEGIN_DIRECT : 0) |
-			 (s->takes_hashed ? WIRE_BEGIN_HASHED : 0),
+			 WIRE_BEGIN_HASHED,
 		.base_chain = direct ? 0 : base_chain,
 	};
 	s->open = true;
@@ -184,10 +173,7 @@ void sender_begin(struct sender *s, uint64_t stream, uint64_t epoch,
 	s->sent = sent;
 	s->device_next = 0;
 	s->device_done = s->output_done = s->disks_done = false;
-	if (s->takes_hashed)
-		digest_start_hashed(s->digest);
-	else
-		digest_start(s->digest);
+	digest_start_hashed(s->digest);
 	send_begin(s);
 }
 

@@ -59,10 +59,7 @@ static unsigned int read_page(struct sender_batch *b, unsigned int i)
 	if (o->history != NULL)
 		parts = page_history_compare(o->history, p->gfn, p->content);
 	fetch(next, THIRD, 2 * THIRD);
-	if (o->digest != NULL)
-		digest_page(o->digest, p->gfn, p->content);
-	else
-		p->hash = digest_hash(p->content);
+	p->hash = digest_hash(p->content);
 	fetch(next, 2 * THIRD, REMUS_PAGE_SIZE);
 	return parts;
 }

@@ -23,7 +23,6 @@ struct sender_page {
 /* What the batches of a slice have in common. */
 struct batch_orders {
 	struct page_history *history; /* NULL: pages go whole */
-	struct digest *digest;	      /* gets the pages in place of their hashes; or NULL */
 	bool changing;		      /* the guest may write them meanwhile */
 	bool columns;		      /* RECORDS_PLAIN may give way to them */
 	struct record_how how;

@@ -82,7 +82,7 @@ void sender_disks_frames(struct sender *s)
  * on a link without a queue, so writes yield to a pass that waits for that, until it ends. */
 static bool may_go_now(const struct sender *s)
 {
-	const bool streams = s->takes_stream && s->ended_bytes != 0 &&
+	const bool streams = s->ended_bytes != 0 &&
 			     s->waited_ns != &s->stats.link_wait_ns;
 	unsigned int type;
 

@@ -15,7 +15,7 @@ _Static_assert(PAGE_VIEW_CHUNK == 64, "a word of struct page_bitmap");
 
 void sender_look_for_empty(struct sender *s)
 {
-	bool worth = s->takes_ranges && s->syncs &&
+	bool worth = s->syncs &&
 		     (s->begin.flags & WIRE_BEGIN_DIRECT) != 0;
 
 	page_view_close(&s->view);

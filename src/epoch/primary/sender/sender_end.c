@@ -117,7 +117,7 @@ static int send_output(struct sender *s)
 	uint8_t *frame;
 	size_t bytes;
 
-	if (!s->takes_output || s->output_done)
+	if (s->output_done)
 		return 0;
 	frame = conn_reserve(s->conn, RECORD_FRAME_MIN + RECORD_FRAME_SPARE, &w.room);
 	if (frame == NULL)

@@ -171,7 +171,7 @@ static void encode(struct sender *s, const struct batch_orders *o, unsigned int 
 static void pages_are_taken(struct sender *s, const struct batch_orders *o, unsigned int n)
 {
 	for (const struct sender_page *p = s->pages; p < s->pages + n; p++) {
-		if (o->digest == NULL && !p->is_block)
+		if (!p->is_block)
 			digest_hashed(s->digest, p->gfn, p->hash);
 		if (o->history == NULL)
 			page_history_forget(s->history, p->gfn);
@@ -204,11 +204,10 @@ int sender_take_pages(struct sender *s)
 	enum compression mode = sender_mode(s);
 	struct batch_orders o = {
 		.history = mode != COMPRESSION_OFF ? s->history : NULL,
-		.digest = s->takes_hashed ? NULL : s->digest,
 		.changing = s->job == JOB_LIVE,
-		.columns = s->takes_columns && mode != COMPRESSION_OFF,
+		.columns = mode != COMPRESSION_OFF,
 	};
-	unsigned int threads = s->takes_hashed ? s->threads : 1, batches;
+	unsigned int threads = s->threads, batches;
 	bool packs_alone = threads == 1 && mode == COMPRESSION_TIGHT;
 	unsigned int max = allowed_pages(s, packs_alone ? SENDER_SLICE_PAGES_PACKED :
 							  threads * SENDER_SLICE_PAGES);

@@ -44,7 +44,6 @@ struct sender {
 	struct digest *digest;
 	struct loop_soon soon; /* the next slice */
 	struct thread_pool *pool; /* NULL: one thread does it all */
-	bool takes_output, takes_columns, takes_ranges, takes_hashed, takes_stream; /* the backup */
 	struct compression_auto chooser;
 	unsigned int threads;
 	struct sender_batch *batches; /* one for each */

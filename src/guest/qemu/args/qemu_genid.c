@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "hex.h"
 #include "util.h"
 
 #define TEXT_BYTES 36
@@ -23,14 +24,6 @@ bool qemu_genid_is_set(const struct qemu_genid *id)
 	return !is_all_zero(id->byte, sizeof(id->byte));
 }
 
-static int digit(char c)
-{
-	static const char digits[] = "0123456789abcdef0123456789ABCDEF";
-	const char *at = c == '\0' ? NULL : strchr(digits, c);
-
-	return at == NULL ? -1 : (int)(at - digits) % 16;
-}
-
 static struct qemu_genid parse(const char *text)
 {
 	struct qemu_genid id, none = { 0 };
@@ -40,9 +33,8 @@ static struct qemu_genid parse(const char *text)
 	for (unsigned int i = 0; i < QEMU_GENID_BYTES; i++, text += 2) {
 		if (has_dash_before(i) && *text++ != '-')
 			return none;
-		if (digit(text[0]) < 0 || digit(text[1]) < 0)
+		if (!hex_decode(&id.byte[i], 1, text))
 			return none;
-		id.byte[i] = (uint8_t)(digit(text[0]) * 16 + digit(text[1]));
 	}
 	return id;
 }

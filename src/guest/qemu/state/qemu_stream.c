@@ -14,6 +14,7 @@
 
 #include "page.h"
 #include "qemu_firmware.h"
+#include "util.h"
 
 #define HEADER_BYTES 8
 #define HOLES_BYTES_MAX ((size_t)64 << 20)
@@ -63,11 +64,6 @@ static uint8_t *put_name(uint8_t *p, const char *name)
 
 /* ---- the firmware ---- */
 
-static bool is_zero(const uint8_t *page)
-{
-	return page[0] == 0 && memcmp(page, page + 1, REMUS_PAGE_SIZE - 1) == 0;
-}
-
 static uint8_t *begin_ram(uint8_t *p)
 {
 	p = put_be(p, SECTION_FULL, 1);
@@ -89,7 +85,7 @@ static uint8_t *put_firmware(uint8_t *p, const uint8_t *data, size_t bytes)
 {
 	p = begin_ram(p);
 	for (size_t at = 0; at < bytes; at += REMUS_PAGE_SIZE) {
-		if (is_zero(data + at))
+		if (is_all_zero(data + at, REMUS_PAGE_SIZE))
 			continue;
 		p = put_be(p, at | RAM_PAGE, 8);
 		p = put_name(p, FIRMWARE_BLOCK);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* question.h - `remusctl decide`: one of the agent's decisions, from facts that are given as words.  The
- * agent of version 0.2.0 asks these questions during an upgrade. */
+/* question.h - one of the agent's decisions, from facts that a test gives as words. */
 #ifndef REMUS_QUESTION_H
 #define REMUS_QUESTION_H
 

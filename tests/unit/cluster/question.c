@@ -11,9 +11,9 @@
 #define QUESTIONS "activate behind boot discard leave offer protect score ticket"
 enum question { ACTIVATE = 1, BEHIND, BOOT, DISCARD, LEAVE, OFFER, PROTECT, SCORE, TICKET };
 
-#define NODE_KEYS                                                                                      \
-	"vm resource self others cold_boot expected seen told_score peer_probe ticket peer witnesses " \
-	"unfit disks disks_boot disks_boot_why link_up wants_move ticket_allows ticket_leads "         \
+#define NODE_KEYS                                                                                                    \
+	"vm resource self others cold_boot expected seen told_score peer_probe ticket peer witnesses "               \
+	"unfit unfit_kind unfit_node disks disks_boot disks_boot_why link_up wants_move ticket_allows ticket_leads " \
 	"to_be_promoted cluster tickets states reach instances gone source"
 #define COPY_KEYS                                                                                     \
 	"self peer stop guest replica protected alone unfit link_up witnesses tried active promoted " \
