@@ -8,9 +8,10 @@
 
 up a
 remusd=$RELEASE_ROOT/usr/sbin/remusd up b
-await is a role backup
-await is b role backup
-exits 0 ctl a start vm1
-exits 0 ctl a protect vm1
-await is a reason '.*b is older than version 0.5.0: upgrade it by way of 0.5.0.*'
-is a gate_state open || fail "the guest does not serve"
+until_is a role backup
+until_is b role backup
+ctl a start vm1
+ctl a protect vm1
+is_refused() { [[ $(value a reason) == *"b is older than version 0.5.0: upgrade it by way of 0.5.0"* ]]; }
+eventually "the refusal" is_refused
+until_is a role primary
