@@ -21,3 +21,4 @@ done
 t_run "both ways, with 0.5.0" "$SRC/tests/upgrade"
 t_run "witnesses and nodes of 0.5.0" "$SRC/tests/pair/witnesses_with_release.sh"
 t_run "a node with 0.4.0 is refused" "$SRC/tests/pair/too_old.sh"
+t_run "an archive of 0.5.0 with Latin-1" "$SRC/tests/nodes/latin1_archive"
