@@ -12,7 +12,6 @@ VM_DISK_SHARED=yes
 
 pair_up
 writer_begin one
-refused alpha 1 "disks are shared" remusctl keep "$VM"
 host_kill alpha
 must beta activate "$VM" --peer-is-dead
 writer_goes_on one

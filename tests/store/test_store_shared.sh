@@ -47,7 +47,7 @@ restart_b_with b1 1.copy
 until_says a "*disk disk1*is not shared*"
 becomes a disks_shared unproven
 
-# `keep` cannot preserve this checkpoint, so it discards it only while the primary has the guest.
+# `keep` preserves a checkpoint that may be the last copy.
 restart_b_with b1 1.img
 becomes a state protected
 ctl b keep vm1 >/dev/null || fail "keep is refused although the primary is connected"
@@ -57,9 +57,12 @@ becomes b state standby
 becomes a state protected
 crash a
 becomes b link_up false
-! out=$(ctl b keep vm1 2>&1) || fail "keep has discarded the last copy"
-[[ $out == *"last copy"* ]] || fail "keep: $out"
-is b state standby || fail "b is $(value b state)"
+epoch=$(value b epoch_committed)
+ctl b keep vm1 >/dev/null || fail "keep is refused"
+wait "${pid[b]}"
+up b
+becomes b state standby
+is b epoch_committed "$epoch" || fail "b has the epoch $(value b epoch_committed), not $epoch"
 
 # The order of flushes is replicated also when disk 0 has been detached.
 crash b
