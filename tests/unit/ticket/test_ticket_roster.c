@@ -480,6 +480,7 @@ TEST(a_register_that_was_restored_gives_up_its_vote)
 	assert_int_equal(answer.reply, TICKET_RENEWED);
 	tell(1, &prepare, &answer);
 	assert_int_equal(answer.stamp.standing, TICKET_VOTER);
+	prepare.ballot = (struct ballot){ 1, 1 }; /* which is refused, and stores nothing itself */
 	assert_true(tell(0, &prepare, &answer));
 	assert_int_equal(answer.stamp.standing, TICKET_LEARNER);
 }
