@@ -358,6 +358,8 @@ static void settle_interrupted(void *ctx)
 
 	if (settle(h, "interrupted") < 0)
 		ctl_warn("%s: %s", h->ctl.vm, h->err);
+	else
+		ctl_tell(NEWS_CHANGE, "%s: remove: done; libvirt has the guest", h->ctl.vm);
 }
 
 static int hand_back_live(struct hand_back *h)
