@@ -237,6 +237,7 @@ static int open_backing(struct store *s, int dir)
 		struct store_file disk = store_disk(s, i);
 
 		snapshot_init(&s->snapshot[i], &disk, s->disk[i].bytes, hole);
+		c.writeback[i] = &s->disk[i].writeback;
 	}
 	rc = store_guard_open(s, dir, store_files_key(s));
 	if (rc == 0)

@@ -137,6 +137,7 @@ UNIT_TESTS = \
 	tests/unit/store/test_disk_identity \
 	tests/unit/store/test_disk_direct \
 	tests/unit/store/test_store_link \
+	tests/unit/store/test_hashes \
 	tests/unit/store/test_store_pair \
 	tests/unit/disks/test_store_process \
 	tests/unit/store/test_store_trim \
@@ -628,6 +629,9 @@ tests_unit_store_test_store_trim_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=fallocate,--
 tests_unit_store_test_store_trim_LDADD = $(UNIT_LIBS)
 tests_unit_store_test_store_link_SOURCES = tests/unit/store/test_store_link.c
 tests_unit_store_test_store_link_LDADD = $(UNIT_LIBS)
+
+tests_unit_store_test_hashes_SOURCES = tests/unit/store/test_hashes.c
+tests_unit_store_test_hashes_LDADD = $(UNIT_LIBS)
 
 tests_unit_store_test_store_pair_SOURCES = tests/unit/store/test_store_pair.c \
 	tests/unit/store/store_ram.h

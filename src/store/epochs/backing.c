@@ -33,6 +33,7 @@ static int open_hashes(struct backing *b)
 	struct hashes_config c = { .file = b->config.hashes,
 				   .region_bytes = b->config.region_bytes };
 
+	memcpy(c.writeback, b->config.writeback, sizeof(c.writeback));
 	for (unsigned int i = 0; i < b->config.disks; i++)
 		c.disk_bytes[i] = b->config.disk[i].bytes;
 	return c.file.ops == NULL ? 0 : hashes_open(&b->hashes, &c, b->changes);

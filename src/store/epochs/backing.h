@@ -38,6 +38,7 @@ struct backing_config {
 	uint64_t journal_bytes;
 	struct formers_config formers; /* zeroes: none are kept */
 	struct store_file hashes; /* zeroes: none are kept */
+	const struct writeback *writeback[HELD_DISKS_MAX]; /* for them */
 	uint64_t seed; /* random */
 	bool lazy; /* end() makes no epoch durable; settling does, as ever */
 	/* Both nodes write to these very disks, one at a time.  Nothing is marked, and

@@ -18,6 +18,8 @@ struct hashed_disk {
 	struct changes *stale; /* NULL: nothing is recorded */
 	struct store_file_part map;
 	uint64_t slots_at;
+	uint64_t failures;		 /* of write-backs, as last seen */
+	uint64_t cached_from, cached_to; /* read while the guest's writes were not synced */
 };
 
 struct hashes {
@@ -194,6 +196,31 @@ static void mark(struct hashes *h, unsigned int disk, uint64_t offset, uint64_t 
 		for (; w->disk == disk && i < end; i++)
 			w->written[i / 64] |= UINT64_C(1) << i % 64;
 	}
+}
+
+/* A failed write-back drops the page cache, so a hash of what was only there is no evidence of damage. */
+static void heed_writeback(struct hashes *h, unsigned int disk, uint64_t offset, uint64_t bytes)
+{
+	const struct writeback *w = h->config.writeback[disk];
+	struct hashed_disk *d = &h->disk[disk];
+
+	if (w == nullptr)
+		return;
+
+	const bool is_exposed = writeback_exposed(w); /* a sync counts its failure first */
+	const uint64_t failures = writeback_failures(w);
+	const bool has_failed = failures != d->failures;
+
+	if (bytes > 0 && (is_exposed || has_failed)) {
+		d->cached_from = d->cached_to == 0 ? offset : min_u64(d->cached_from, offset);
+		d->cached_to = max_u64(d->cached_to, offset + bytes);
+	}
+	d->cached_to = min_u64(d->cached_to, h->config.disk_bytes[disk]);
+	if (has_failed && d->cached_from < d->cached_to)
+		mark(h, disk, d->cached_from, d->cached_to - d->cached_from);
+	if (has_failed || !is_exposed)
+		d->cached_from = d->cached_to = 0;
+	d->failures = failures;
 }
 
 static void mark_all(struct hashes *h)
@@ -405,6 +432,8 @@ void hashes_check(struct hashes *h, const struct hash_row *row, const uint64_t *
 		size_t whole;
 
 		pthread_mutex_lock(&h->lock);
+		heed_writeback(h, slice.disk, slice.offset,
+			       slice.records_nothing ? 0 : slice.bytes);
 		whole = whole_units(h, &slice);
 		if (whole > 0)
 			check_units(h, &slice, whole, found + first, expected + first);
@@ -450,6 +479,7 @@ bool hashes_get(struct hashes *h, unsigned int disk, uint64_t offset, uint64_t *
 	if (h == nullptr)
 		return false;
 	pthread_mutex_lock(&h->lock);
+	heed_writeback(h, disk, 0, 0);
 	is_valid = h->disk[disk].stale != nullptr && offset < h->config.disk_bytes[disk] &&
 		   !changes_has(h->disk[disk].stale, offset) &&
 		   store_file_read(&h->config.file, slot_at(h, disk, offset), hash,

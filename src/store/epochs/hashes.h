@@ -18,6 +18,7 @@
 
 #include "changes.h"
 #include "held.h"
+#include "writeback.h"
 
 constexpr uint64_t HASH_UNIT_MAX = UINT64_C(64) << 10;
 constexpr uint64_t HASHES_FILE_BYTES_MIN = 4096;
@@ -31,6 +32,7 @@ struct hashes_config {
 	struct store_file file; /* a write behind its end makes it longer */
 	uint64_t region_bytes;	/* a unit is as large, up to HASH_UNIT_MAX */
 	uint64_t disk_bytes[HELD_DISKS_MAX];
+	const struct writeback *writeback[HELD_DISKS_MAX]; /* may be NULL */
 };
 
 struct hashes;
