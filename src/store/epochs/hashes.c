@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "util.h"
@@ -18,8 +19,9 @@ struct hashed_disk {
 	struct changes *stale; /* NULL: nothing is recorded */
 	struct store_file_part map;
 	uint64_t slots_at;
-	uint64_t failures;		 /* of write-backs, as last seen */
-	uint64_t cached_from, cached_to; /* read while the guest's writes were not synced */
+	uint64_t failures; /* of write-backs, as last seen */
+	bool is_exposed;   /* the guest has writes that are not synced */
+	uint8_t *cached;   /* a bit for each unit that was recorded meanwhile; may be NULL */
 };
 
 struct hashes {
@@ -86,6 +88,8 @@ static void close_maps(struct hashes *h)
 	for (struct hashed_disk *d = h->disk; d < h->disk + HELD_DISKS_MAX; d++) {
 		changes_close(d->stale);
 		d->stale = nullptr;
+		free(d->cached);
+		d->cached = nullptr;
 	}
 }
 
@@ -198,29 +202,31 @@ static void mark(struct hashes *h, unsigned int disk, uint64_t offset, uint64_t 
 	}
 }
 
-/* A failed write-back drops the page cache, so a hash of what was only there is no evidence of damage. */
-static void heed_writeback(struct hashes *h, unsigned int disk, uint64_t offset, uint64_t bytes)
+/* A failed write-back drops the page cache, so a hash of what was only there is no evidence of damage.
+ * Older hashes stay valid.  True: a write-back has failed since the last call. */
+static bool heed_writeback(struct hashes *h, unsigned int disk)
 {
 	const struct writeback *w = h->config.writeback[disk];
+	const uint64_t disk_bytes = h->config.disk_bytes[disk];
 	struct hashed_disk *d = &h->disk[disk];
 
 	if (w == nullptr)
-		return;
+		return false;
+	d->is_exposed = writeback_exposed(w); /* a sync counts its failure first */
 
-	const bool is_exposed = writeback_exposed(w); /* a sync counts its failure first */
 	const uint64_t failures = writeback_failures(w);
 	const bool has_failed = failures != d->failures;
 
-	if (bytes > 0 && (is_exposed || has_failed)) {
-		d->cached_from = d->cached_to == 0 ? offset : min_u64(d->cached_from, offset);
-		d->cached_to = max_u64(d->cached_to, offset + bytes);
-	}
-	d->cached_to = min_u64(d->cached_to, h->config.disk_bytes[disk]);
-	if (has_failed && d->cached_from < d->cached_to)
-		mark(h, disk, d->cached_from, d->cached_to - d->cached_from);
-	if (has_failed || !is_exposed)
-		d->cached_from = d->cached_to = 0;
 	d->failures = failures;
+	for (uint64_t at = 0; has_failed && d->cached != nullptr && at < disk_bytes;
+	     at += h->unit_bytes)
+		if (isset(d->cached, at / h->unit_bytes))
+			mark(h, disk, at, min_u64(h->unit_bytes, disk_bytes - at));
+	if (has_failed || !d->is_exposed) {
+		free(d->cached);
+		d->cached = nullptr;
+	}
+	return has_failed;
 }
 
 static void mark_all(struct hashes *h)
@@ -356,9 +362,15 @@ static uint64_t slot_at(const struct hashes *h, unsigned int disk, uint64_t offs
 /* `units` are recorded from `offset` on.  Only whole regions become valid. */
 static void validate(struct hashes *h, unsigned int disk, uint64_t offset, size_t units)
 {
-	if (units == 0)
+	struct hashed_disk *d = &h->disk[disk];
+
+	if (units > 0 && d->is_exposed && d->cached == nullptr)
+		d->cached = calloc(1, parts_of(h->config.disk_bytes[disk], h->unit_bytes * NBBY));
+	if (units == 0 || (d->is_exposed && d->cached == nullptr))
 		return;
-	changes_forget(h->disk[disk].stale, offset,
+	for (size_t i = 0; d->is_exposed && i < units; i++)
+		setbit(d->cached, offset / h->unit_bytes + i);
+	changes_forget(d->stale, offset,
 		       min_u64(units * h->unit_bytes, h->config.disk_bytes[disk] - offset));
 	h->has_recorded = true;
 }
@@ -425,15 +437,16 @@ void hashes_check(struct hashes *h, const struct hash_row *row, const uint64_t *
 		  uint64_t *expected)
 {
 	const size_t units = parts_of(row->bytes, h != nullptr ? h->unit_bytes : HASH_UNIT_MAX);
+	bool has_failed = false;
 
 	memcpy(expected, found, units * sizeof(*found));
 	for (size_t first = 0; h != nullptr && first < units;) {
-		const struct hash_row slice = slice_of(h, row, first);
+		struct hash_row slice = slice_of(h, row, first);
 		size_t whole;
 
 		pthread_mutex_lock(&h->lock);
-		heed_writeback(h, slice.disk, slice.offset,
-			       slice.records_nothing ? 0 : slice.bytes);
+		has_failed |= heed_writeback(h, slice.disk);
+		slice.records_nothing |= has_failed; /* `found` may be of the dropped cache */
 		whole = whole_units(h, &slice);
 		if (whole > 0)
 			check_units(h, &slice, whole, found + first, expected + first);
@@ -479,7 +492,7 @@ bool hashes_get(struct hashes *h, unsigned int disk, uint64_t offset, uint64_t *
 	if (h == nullptr)
 		return false;
 	pthread_mutex_lock(&h->lock);
-	heed_writeback(h, disk, 0, 0);
+	heed_writeback(h, disk);
 	is_valid = h->disk[disk].stale != nullptr && offset < h->config.disk_bytes[disk] &&
 		   !changes_has(h->disk[disk].stale, offset) &&
 		   store_file_read(&h->config.file, slot_at(h, disk, offset), hash,

@@ -41,16 +41,19 @@ static void only_hashes_of_synced_data_do(void **)
 							      .writeback = { &w } },
 				     own),
 			 0);
-	assert_true(is_good(h, 0, 1));
+	assert_true(is_good(h, 1, 1));
 	writeback_expose_begin(&w);
 	writeback_expose_end(&w);
+	assert_true(is_good(h, 0, 3));
+	assert_true(is_good(h, 1, 1));
 	assert_true(is_good(h, 2, 2));
 	assert_false(is_good(h, 2, 0));
 
 	assert_int_equal(writeback_sync(&w, -1), -EBADF);
 	assert_false(hashes_get(h, 0, 2 * UNIT, &hash));
 	assert_true(is_good(h, 2, 0));
-	assert_false(is_good(h, 0, 0));
+	assert_true(is_good(h, 0, 0));
+	assert_false(is_good(h, 1, 0));
 	hashes_close(h);
 	changes_close(own[0]);
 	ram_file_fini(&file);
