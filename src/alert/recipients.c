@@ -2,7 +2,6 @@
 /* recipients.c - see recipients.h. */
 #include "recipients.h"
 
-#include <fcntl.h>
 #include <fnmatch.h>
 #include <limits.h>
 #include <stdio.h>
@@ -13,7 +12,6 @@
 
 #include "config_text.h"
 #include "private_file.h"
-#include "read_file.h"
 #include "util.h"
 
 #define HEAD "# Mail addresses and webhooks, one in each line: see alert in remusctl(8).\n"
@@ -185,22 +183,6 @@ static char *content_of(char *line)
 	return line;
 }
 
-/* *text is to be freed in any case. */
-static int read_text(const char *path, char **text, size_t *bytes, char *err, size_t err_bytes)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	int rc = fd < 0 ? -errno : read_to_end(fd, FILE_BYTES_MAX, text, bytes);
-	unsigned int line;
-	char why[128];
-
-	if (fd >= 0)
-		close(fd);
-	if (rc < 0)
-		return set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc));
-	rc = config_text_decode(text, bytes, &line, why, sizeof(why));
-	return rc == 0 ? 0 : set_err(err, err_bytes, rc, "%s:%u: %s", path, line, why);
-}
-
 int recipients_read(struct recipients *out, const char *config_dir, char *err, size_t err_bytes)
 {
 	char path[PATH_MAX], why[256], *text = NULL, *at, *line;
@@ -209,13 +191,10 @@ int recipients_read(struct recipients *out, const char *config_dir, char *err, s
 
 	out->n = 0;
 	snprintf(path, sizeof(path), "%s/alerts", config_dir);
-	rc = read_text(path, &text, &bytes, err, err_bytes);
-	if (rc == -EILSEQ) { /* the other lines still get their alerts */
-		rc = -EINVAL;
-	} else if (rc < 0) {
-		free(text);
+	rc = config_text_read(&(struct text_file){ path, FILE_BYTES_MAX, TEXT_COMMENTED }, &text,
+			      &bytes, err, err_bytes);
+	if (text == NULL) /* after a bad line, the other ones still get their alerts */
 		return rc;
-	}
 	at = text;
 	for (unsigned int number = 1;
 	     (line = config_text_line(&at, text + bytes, &line_bytes)) != NULL; number++) {

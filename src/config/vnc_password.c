@@ -32,8 +32,8 @@ int vnc_password_read(const char *path, char out[VNC_PASSWORD_BYTES], char *err,
 			       n == -EINVAL ? "it is no ordinary file" : strerror((int)-n));
 	}
 	bytes = (size_t)n;
-	rc = config_text_decode(&text, &bytes, &line, why, sizeof(why));
-	if (rc == -EILSEQ && line > 1) /* only the first line is read */
+	rc = config_text_decode(&text, &bytes, TEXT_PLAIN, &line, why, sizeof(why));
+	if (rc == -EINVAL && line > 1) /* only the first line is read */
 		rc = 0;
 	snprintf(out, VNC_PASSWORD_BYTES, "%.*s", rc == 0 ? (int)strcspn(text, "\r\n") : 0, text);
 	explicit_bzero(text, bytes);

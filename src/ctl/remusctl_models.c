@@ -4,14 +4,12 @@
  * Where no remusd runs yet, --among takes another node's list from a file instead.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "config_text.h"
 #include "qemu_models.h"
-#include "read_file.h"
 #include "remusctl.h"
 #include "util.h"
 #include "vm_config.h"
@@ -22,19 +20,13 @@
 /* The lines of `path`, "-" for stdin, as the keys of `set`.  0, or -errno with the cause. */
 static int read_lines(const char *path, json_t *set, char *why, size_t why_bytes)
 {
-	int fd = strcmp(path, "-") == 0 ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC);
-	char cause[128], *text = NULL, *at, *line;
-	unsigned int number;
+	const struct text_file file = { path, LIST_BYTES_MAX, TEXT_PLAIN };
+	char *text, *at, *line;
 	size_t bytes = 0, line_bytes;
-	int rc = fd < 0 ? -errno : read_to_end(fd, LIST_BYTES_MAX, &text, &bytes);
+	int rc = strcmp(path, "-") == 0 ?
+			 config_text_read_fd(&file, STDIN_FILENO, &text, &bytes, why, why_bytes) :
+			 config_text_read(&file, &text, &bytes, why, why_bytes);
 
-	if (fd > STDIN_FILENO)
-		close(fd);
-	if (rc < 0)
-		return set_err(why, why_bytes, rc, "%s", strerror(-rc));
-	rc = config_text_decode(&text, &bytes, &number, cause, sizeof(cause));
-	if (rc < 0)
-		set_err(why, why_bytes, rc, "line %u: %s", number, cause);
 	at = text;
 	while (rc == 0 && (line = config_text_line(&at, text + bytes, &line_bytes)) != NULL) {
 		line += strspn(line, " \t");
@@ -55,13 +47,13 @@ static void keep_common(json_t *models, const json_t *set)
 static int keep_listed(json_t *models, const char *path, char *err, size_t err_bytes)
 {
 	json_t *theirs = json_object();
-	char why[128];
+	char why[PATH_MAX + 128];
 	int rc = read_lines(path, theirs, why, sizeof(why));
 
 	keep_common(models, theirs);
 	json_decref(theirs);
 	if (rc < 0)
-		return set_err(err, err_bytes, rc, "cannot read %s: %s", path, why);
+		return set_err(err, err_bytes, rc, "cannot read %s", why);
 	if (json_array_size(models) == 0)
 		return set_err(err, err_bytes, -ENOENT,
 			       "this node can run none of the models in '%s': give --among the "

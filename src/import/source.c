@@ -101,12 +101,12 @@ int import_text(struct import_machine *m, char **text, size_t *bytes, char *err,
 {
 	unsigned int line;
 	char why[128];
-	int rc = config_text_decode(text, bytes, &line, why, sizeof(why));
+	int rc = config_text_decode(text, bytes, TEXT_PLAIN, &line, why, sizeof(why));
 
-	if (rc == -EILSEQ && kind_of(*text) != NULL)
+	if (rc == -EINVAL && kind_of(*text) != NULL)
 		return unknown(*text, err, err_bytes);
 	if (rc < 0)
-		return set_err(err, err_bytes, rc == -EILSEQ ? -EINVAL : rc, "line %u: %s", line, why);
+		return set_err(err, err_bytes, rc, "line %u: %s", line, why);
 	if (is_xml(*text)) {
 #ifdef HAVE_LIBXML2
 		return import_libvirt(m, *text, *bytes, err, err_bytes);

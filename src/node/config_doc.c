@@ -2,18 +2,15 @@
 #include "config_doc.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <gnutls/gnutls.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 #include <strings.h>
 
 #include "config_file.h"
 #include "config_quote.h"
 #include "config_text.h"
 #include "config_value.h"
-#include "read_file.h"
 #include "util.h"
 
 #define TEXT_MAX ((size_t)CONFIG_FILE_BYTES_MAX)
@@ -80,43 +77,27 @@ int config_doc_set(struct config_doc *d, const char *vm, const char *path, char 
 	return config_doc_load(&d->cfg, vm, path, text, false, err, err_bytes);
 }
 
-static int read_decoded(char **text, const char *path, bool as_stored, char *err, size_t err_bytes)
+static int read_as(enum text_kind kind, char **text, const char *path, char *err, size_t err_bytes)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	unsigned int line;
-	char why[128];
 	size_t bytes;
-	int rc;
+	int rc = config_text_read(&(struct text_file){ path, TEXT_MAX, kind }, text, &bytes, err,
+				  err_bytes);
 
-	*text = NULL;
-	rc = fd < 0 ? -errno : read_to_end(fd, TEXT_MAX, text, &bytes);
-	if (fd >= 0)
-		close(fd);
-	if (rc == -EFBIG)
-		rc = set_err(err, err_bytes, -EINVAL, "%s: file is longer than %d bytes", path,
-			     CONFIG_FILE_BYTES_MAX);
-	else if (rc < 0)
-		set_err(err, err_bytes, rc, "%s: %s%s", path,
-			fd < 0 ? "" : "cannot read: ", strerror(-rc));
-	else if ((rc = config_text_decode(text, &bytes, &line, why, sizeof(why))) == 0 ||
-		 (rc == -EILSEQ && as_stored && strlen(*text) == bytes))
-		return 0;
-	else
-		rc = set_err(err, err_bytes, rc == -EILSEQ ? -EINVAL : rc, "%s:%u: %s", path, line,
-			     why);
-	free(*text);
-	*text = NULL;
+	if (rc < 0) {
+		free(*text);
+		*text = NULL;
+	}
 	return rc;
 }
 
 int config_doc_read(char **text, const char *path, char *err, size_t err_bytes)
 {
-	return read_decoded(text, path, false, err, err_bytes);
+	return read_as(TEXT_COMMENTED, text, path, err, err_bytes);
 }
 
 int config_doc_read_archived(char **text, const char *path, char *err, size_t err_bytes)
 {
-	return read_decoded(text, path, true, err, err_bytes);
+	return read_as(TEXT_ARCHIVED, text, path, err, err_bytes);
 }
 
 bool config_doc_same(const char *a, const char *b)

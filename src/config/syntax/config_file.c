@@ -12,7 +12,6 @@
 
 #include "config_text.h"
 #include "config_value.h"
-#include "read_file.h"
 #include "util.h"
 
 struct reading {
@@ -59,28 +58,12 @@ static int take_line(const struct reading *r, char *text, size_t len)
 	return rc == 0 ? 0 : r->give(r->ctx, key, value);
 }
 
-/* All of the file, as UTF-8; *text is to be freed in any case. */
-static int take_text(const struct reading *r, char **text, size_t *bytes)
-{
-	char why[128];
-	int rc = read_to_end(r->fd, CONFIG_FILE_BYTES_MAX, text, bytes);
-
-	if (rc == -EFBIG) {
-		snprintf(why, sizeof(why), "file is longer than %d bytes",
-			 CONFIG_FILE_BYTES_MAX);
-		return bad(r, -EINVAL, why);
-	}
-	if (rc < 0)
-		return rc == -ENOMEM ? bad(r, rc, "out of memory") : bad(r, -EIO, "cannot read");
-	rc = config_text_decode(text, bytes, r->line, why, sizeof(why));
-	return rc < 0 ? bad(r, rc == -EILSEQ ? -EINVAL : rc, why) : 0;
-}
-
 static int take_lines(const struct reading *r)
 {
+	const struct text_file file = { r->path, CONFIG_FILE_BYTES_MAX, TEXT_COMMENTED };
 	char *text, *at, *line;
 	size_t bytes, len;
-	int rc = take_text(r, &text, &bytes);
+	int rc = config_text_read_fd(&file, r->fd, &text, &bytes, r->err, r->err_bytes);
 
 	at = text;
 	for (unsigned int n = 1; rc == 0; n++) {

@@ -133,7 +133,8 @@ static void the_file_is_read_as_people_save_it(void **state)
 	assert_int_equal(READ("\xff\xfe#\0\r\0\n\0a\0@\0b\0\r\0\n\0"), 0);
 	assert_int_equal(r.n, 1);
 	assert_string_equal(r.to[0], "a@b");
-	assert_int_equal(READ("a@b\n# f\xfcr\n"), -EINVAL);
+	assert_int_equal(READ("a@b\n# f\xfcr\n"), 0);
+	assert_int_equal(READ("a@b\nf\xfcr@b\n"), -EINVAL);
 	assert_non_null(strstr(err, "/alerts:2: the line is not valid UTF-8"));
 	assert_int_equal(r.n, 1);
 

@@ -128,7 +128,7 @@ static void other_encodings_are_refused_by_cause(void **state)
 		{ "\xff\xfe\x00\xd8" "a\0", 6, "not valid UTF-16LE" },
 		{ "\xff\xfe\x00\xdc" "a\0", 6, "not valid UTF-16LE" },
 		{ "#\0\n\0", 4, ":1: the line has a NUL byte, as in UTF-16 without a byte-order mark" },
-		{ "# a\r\n# b\r# b\xfcro\n", 16, ":3: the line is not valid UTF-8" },
+		{ "# \xfc\r\n# b\rb#b\xfcro\n", 16, ":3: the line is not valid UTF-8" },
 		{ "\xef\xbb\xbf\n\xc3", 5, ":2: the line is not valid UTF-8" },
 		{ "\xff\xfe" "a\0\0\0b\0", 8, "has a NUL byte" },
 	};
