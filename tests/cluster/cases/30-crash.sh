@@ -24,9 +24,9 @@ kill_with_keeper() { # NODE
 
 crashes_are() { [ "$(vm_value vm1 "$1" .crashes)" = "$2" ]; } # NODE COUNT
 
-# remusd crashes on both nodes at once: the guest stays where it is
+# remusd crashes on both nodes at once: the guest goes on, where the witnesses hear of it first
 case_both_remusd() {
-	local pids
+	local pids hosts=$P
 	watch_start
 	pids=("$(vm1_remusd "$P")" "$(vm1_remusd "$B")")
 	quiet "$P" kill -s STOP "${pids[0]}"
@@ -34,8 +34,9 @@ case_both_remusd() {
 	kill_in "$P" "${pids[0]}"
 	wait_for 60 "the next remusd on $P" crashes_are "$P" 1
 	watch_goes_on
-	recovered "$P"
-	watch_end vm1 "$P"
+	[ "$(vm_value vm1 "$B" .role)" != primary ] || hosts+=" $B"
+	recovered "${hosts#* }"
+	watch_end vm1 "$hosts"
 }
 
 # remusd of the running guest is killed, with its keeper
