@@ -89,19 +89,6 @@ static bool add_vm(struct fence_core *f, const char *name)
 	return true;
 }
 
-static unsigned int count_names(const struct fence_core *f, const char *vm,
-				const char *node)
-{
-	unsigned int n = 0;
-
-	for (unsigned int w = 0; w < f->c.witnesses; w++) {
-		const struct sight_vm *v = sight_find(f->sight[w], vm);
-
-		n += v != NULL && (node == NULL || sight_names(v, node));
-	}
-	return n;
-}
-
 static bool check_given(struct fence_core *f)
 {
 	unsigned int silent = f->c.witnesses - fence_count_sights(f);
@@ -109,7 +96,7 @@ static bool check_given(struct fence_core *f)
 	for (unsigned int i = 0; i < f->vms; i++) {
 		const char *vm = f->vm[i].name;
 
-		if (count_names(f, vm, NULL) + silent >= fence_majority(f))
+		if (sight_count((const struct sight *const *)f->sight, f->c.witnesses, vm, NULL) + silent >= fence_majority(f))
 			continue;
 		fence_begin_failure(f);
 		fence_say(f, "no majority of the witnesses knows %s\n", vm);
@@ -125,7 +112,7 @@ static bool may_be_its(const struct fence_core *f, const char *vm)
 {
 	unsigned int silent = f->c.witnesses - fence_count_sights(f);
 
-	return count_names(f, vm, f->c.target) + silent >= fence_majority(f);
+	return sight_count((const struct sight *const *)f->sight, f->c.witnesses, vm, f->c.target) + silent >= fence_majority(f);
 }
 
 static bool find_vms(struct fence_core *f)

@@ -318,3 +318,15 @@ bool sight_clear_of(const struct sight_vm *v, const char *node,
 		return true;
 	return false;
 }
+
+unsigned int sight_count(const struct sight *const *sight, unsigned int witnesses, const char *vm, const char *node)
+{
+	unsigned int n = 0;
+
+	for (unsigned int w = 0; w < witnesses; w++) {
+		const struct sight_vm *s = sight_find(sight[w], vm);
+
+		n += s != NULL && (node == NULL || sight_names(s, node));
+	}
+	return n;
+}

@@ -63,6 +63,8 @@ void sight_free(struct sight *s);
 
 /* NULL: this witness does not know it, or `s` is NULL. */
 const struct sight_vm *sight_find(const struct sight *s, const char *vm);
+/* How many of the witnesses know the VM, and name `node` if that is not NULL. */
+unsigned int sight_count(const struct sight *const *sight, unsigned int witnesses, const char *vm, const char *node);
 /* NULL: `node` has never reported. */
 const struct sight_report *sight_report_of(const struct sight_vm *v, const char *node);
 

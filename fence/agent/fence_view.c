@@ -113,24 +113,11 @@ static bool seen_before(const struct fence_view *v, unsigned int w,
 	return false;
 }
 
-static unsigned int count_names(const struct fence_view *v, const char *vm,
-				const char *node)
-{
-	unsigned int n = 0;
-
-	for (unsigned int w = 0; w < v->witnesses; w++) {
-		const struct sight_vm *s = sight_find(v->sight[w], vm);
-
-		n += s != NULL && (node == NULL || sight_names(s, node));
-	}
-	return n;
-}
-
 /* Those that were asked for. */
 static bool knows_given(const struct fence_view *v, struct text *t)
 {
 	for (unsigned int i = 0; i < v->vms; i++) {
-		if (count_names(v, v->vm[i], NULL) > 0)
+		if (sight_count(v->sight, v->witnesses, v->vm[i], NULL) > 0)
 			continue;
 		say(t, "  no witness knows %s\n", v->vm[i]);
 		return false;
@@ -155,7 +142,7 @@ enum view_power fence_view_power(const struct fence_view *v, const char *node,
 
 		for (unsigned int i = 0; s != NULL && i < s->vms; i++) {
 			const char *vm = s->vm[i].name;
-			unsigned int n = count_names(v, vm, node);
+			unsigned int n = sight_count(v->sight, v->witnesses, vm, node);
 
 			if (n == 0 || n + silent < majority(v) ||
 			    !counts(v, vm) || seen_before(v, w, vm, node))

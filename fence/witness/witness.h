@@ -13,6 +13,7 @@
 #include <jansson.h>
 
 #include "ticket_acceptor.h"
+#include "util.h"
 #include "vote_lease.h"
 #include "witness_auth.h"
 #include "witness_config.h"
@@ -35,6 +36,11 @@ struct witness_disk {
 struct witness_now {
 	uint64_t boot_ms, wall_ms;
 };
+
+static inline struct witness_now witness_now(void)
+{
+	return (struct witness_now){ now_boot_ms(), now_wall_ns() / NS_PER_MS };
+}
 
 /* `c` is kept by the caller.  0 or -errno with a line. */
 int witness_new(struct witness **out, const struct witness_config *c,

@@ -73,18 +73,6 @@ struct request {
 
 static void run(struct listener *l);
 
-static struct witness_now now(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_REALTIME, &ts);
-	return (struct witness_now){
-		.boot_ms = now_boot_ms(),
-		.wall_ms = (uint64_t)ts.tv_sec * 1000 +
-			   (uint64_t)ts.tv_nsec / 1000000,
-	};
-}
-
 /* ---- requests that wait for the disk ---- */
 
 static bool waits(const struct request *r)
@@ -134,7 +122,7 @@ static void resume_all(struct http *h, unsigned int status)
 {
 	for (struct request *r = h->waiting; r != NULL; r = r->next)
 		if (r->reply.status == status)
-			witness_resume(h->w, r->path, &r->auth, r->body, r->bytes, now(),
+			witness_resume(h->w, r->path, &r->auth, r->body, r->bytes, witness_now(),
 				       &r->reply);
 }
 
@@ -164,7 +152,7 @@ static void on_connection(void *cls, struct MHD_Connection *conn,
 		if (c == NULL)
 			return; /* it has MHD's time-out */
 		c->fd = info->connect_fd;
-		c->deadline_ms = now().boot_ms + HTTP_REQUEST_MS;
+		c->deadline_ms = witness_now().boot_ms + HTTP_REQUEST_MS;
 		c->next = h->clients;
 		h->clients = c;
 		return;
@@ -197,7 +185,7 @@ static void set_deadline(struct MHD_Connection *conn, uint32_t ms)
 	struct client *c = info == NULL ? NULL : info->socket_context;
 
 	if (c != NULL)
-		c->deadline_ms = now().boot_ms + ms;
+		c->deadline_ms = witness_now().boot_ms + ms;
 }
 
 /* ---- requests ---- */
@@ -282,7 +270,7 @@ static enum MHD_Result on_head(struct http *h, struct MHD_Connection *conn,
 	status = witness_head(h->w, method, path, announced,
 			      MHD_lookup_connection_value(conn, MHD_HEADER_KIND,
 							  WITNESS_AUTH_HEADER),
-			      now(), &r->auth, &why);
+			      witness_now(), &r->auth, &why);
 	if (status != 0)
 		return refuse(conn, r, status, why);
 	r->announced = (size_t)announced;
@@ -314,7 +302,7 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *conn,
 	if (r->over)
 		return MHD_YES;
 	if (r->reply.status == 0)
-		witness_request(h->w, path, &r->auth, r->body, r->bytes, now(), &r->reply);
+		witness_request(h->w, path, &r->auth, r->body, r->bytes, witness_now(), &r->reply);
 	if (waits(r)) {
 		suspend(h, r, conn, path);
 		return MHD_YES;

@@ -125,18 +125,6 @@ static int parse(int argc, char **argv, struct options *o)
 
 /* ---- running ---- */
 
-static struct witness_now now(void)
-{
-	struct timespec ts;
-
-	clock_gettime(CLOCK_REALTIME, &ts);
-	return (struct witness_now){
-		.boot_ms = now_boot_ms(),
-		.wall_ms = (uint64_t)ts.tv_sec * 1000 +
-			   (uint64_t)ts.tv_nsec / 1000000,
-	};
-}
-
 static void on_stored(void *ctx, const struct writer_result *r)
 {
 	struct daemon *d = ctx;
@@ -329,7 +317,7 @@ static int start(struct daemon *d, char *err, size_t err_bytes)
 	if (rc == 0)
 		rc = writer_new(&d->writer, &d->store, d->loop, d, err, err_bytes);
 	if (rc == 0)
-		rc = witness_new(&d->w, d->c, &disk, now(), err, err_bytes);
+		rc = witness_new(&d->w, d->c, &disk, witness_now(), err, err_bytes);
 	if (rc == 0)
 		rc = store_each_noted(&d->store, recall, d, err, err_bytes);
 	if (rc == 0)

@@ -19,16 +19,13 @@
 #include <unistd.h>
 
 #include "child_run.h"
+#include "loop.h"
 #include "util.h"
 #include "witness_probe_priv.h"
 
 static void end_fd(struct probe *p)
 {
-	if (p->fd < 0)
-		return;
-	qb_loop_poll_del(p->prober->loop, p->fd);
-	close(p->fd);
-	p->fd = -1;
+	loop_close(p->prober->loop, &p->fd);
 }
 
 static int watch(struct probe *p, int events,

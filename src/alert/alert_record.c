@@ -2,7 +2,6 @@
 /* alert_record.c - see alert_record.h. */
 #include "alert_record.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -101,7 +100,7 @@ static bool is_record(const char *name)
 
 int alert_records_clear(const char *config_dir)
 {
-	DIR *dir = opendir(config_dir);
+	DIR_AUTO DIR *dir = opendir(config_dir);
 	const struct dirent *e;
 	int rc = 0;
 
@@ -111,6 +110,5 @@ int alert_records_clear(const char *config_dir)
 		if (is_record(e->d_name) && unlinkat(dirfd(dir), e->d_name, 0) < 0 &&
 		    errno != ENOENT)
 			rc = -errno;
-	closedir(dir);
 	return rc;
 }

@@ -121,13 +121,12 @@ static enum ctl_exit request(struct asking *a, char *err, size_t err_bytes)
 /* Without --timeout it waits as long as the pass runs, or the disks are being copied. */
 static enum ctl_exit follow(struct asking *a, struct verify_status *s, char *err, size_t err_bytes)
 {
-	static const struct timespec pause = { .tv_nsec = POLL_NS };
 	const struct ctl *ctl = a->ctl;
 	uint64_t running_ms = now_boot_ms(); /* when it was seen to run last */
 	bool answers;
 
 	do {
-		nanosleep(&pause, NULL);
+		usleep(POLL_NS / 1000);
 		answers = ask(a, false) == 0;
 		if (answers)
 			verify_status_get(a->answer, s);

@@ -51,7 +51,7 @@ NODE_DECLARE(source_end, nothing, nothing);
 
 struct restore;
 
-/* `files` has the path here for each name, as config_doc_pack_text() makes it.  r->remote gets them, and
+/* `files` has the path here for each name, as base64_of_text() makes it.  r->remote gets them, and
  * restores the one named `input`, or with "" their directory. */
 enum ctl_exit remote_restore(struct restore *r, json_t *files, const char *input);
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* snapshot_rest.c - the disks of a VM that is off, as a source; see snapshot_source.h. */
-#include <dirent.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <sys/stat.h>
@@ -11,6 +10,7 @@
 #include "lineage.h"
 #include "node/node_files.h"
 #include "own_store.h"
+#include "read_file.h"
 #include "snapshot_source.h"
 #include "util.h"
 
@@ -28,7 +28,7 @@ static void stamp_with(uint64_t *stamp, const struct stat *st)
  * writes to a disk, and a boot on another node takes a newer ticket. */
 static uint64_t stamp_of(const struct source *s, const char *state, uint64_t generation)
 {
-	DIR *dir = opendir(state);
+	DIR_AUTO DIR *dir = opendir(state);
 	uint64_t stamp = s->cfg->shared ? generation : 0;
 	const struct dirent *e;
 	struct stat st;
@@ -36,8 +36,6 @@ static uint64_t stamp_of(const struct source *s, const char *state, uint64_t gen
 	while (dir != NULL && (e = readdir(dir)) != NULL)
 		if (fstatat(dirfd(dir), e->d_name, &st, 0) == 0 && S_ISREG(st.st_mode))
 			stamp_with(&stamp, &st);
-	if (dir != NULL)
-		closedir(dir);
 	for (unsigned int i = 0; i < s->v->n; i++)
 		if (fstat(s->fd[i], &st) == 0 && S_ISREG(st.st_mode))
 			stamp_with(&stamp, &st);

@@ -14,6 +14,7 @@
 #include "disk_traits.h"
 #include "line_buffer.h"
 #include "node/node_files.h"
+#include "command/remusd_replies.h"
 #include "quiesce.h"
 #include "remote_disks.h"
 #include "store_lend.h"
@@ -26,16 +27,6 @@
 #define INHERITED_FD_MIN 10 /* libnbd gives qemu-nbd its own socket as 3 */
 
 /* ---- of which moment they are ---- */
-
-const char *snapshot_time_text(time_t when, char text[64])
-{
-	struct tm tm;
-
-	if (when == 0 || gmtime_r(&when, &tm) == NULL ||
-	    strftime(text, 64, "%Y-%m-%d %H:%M:%S UTC", &tm) == 0)
-		return "an unknown time";
-	return text;
-}
 
 static bool is_current(const json_t *status)
 {
@@ -58,7 +49,7 @@ static uint64_t ask_for_checkpoint(const struct source *s, const json_t *status)
 {
 	const bool on_backup = status_view(status).state == SEEN_STANDBY &&
 			       status_view(status).link_up;
-	uint64_t epoch = (uint64_t)show_num(status, "epoch_committed");
+	uint64_t epoch = (uint64_t)remusd_status_of(status).epoch_committed;
 	enum ctl_exit x = CTL_DONE;
 	struct ctl ctl = *s->ctl;
 	json_t *reply = NULL;
@@ -116,7 +107,7 @@ static enum ctl_exit find_moment(struct source *s, char *err, size_t err_bytes)
 
 	s->current = is_current(status);
 	if (!s->current)
-		s->time = (time_t)show_num(status, "disks_written");
+		s->time = (time_t)remusd_status_of(status).disks_written;
 	if (x == CTL_DONE && !s->current && !s->args->stale &&
 	    status_view(status).disks != SEEN_TORN)
 		x = set_err(
@@ -124,7 +115,7 @@ static enum ctl_exit find_moment(struct source *s, char *err, size_t err_bytes)
 			"the disks here may be stale: they were last written at %s, and this node "
 			"is not a connected backup of the guest: take the snapshot on %s, or add "
 			"--stale",
-			snapshot_time_text(s->time, text), show_str(status, "peer"));
+			utc_text(s->time, text, "an unknown time"), remusd_status_of(status).peer);
 	if (x == CTL_DONE && !s->args->stale &&
 	    json_array_size(json_object_get(json_object_get(status, "verify"), "disputed")) > 0)
 		x = set_err(err, err_bytes, CTL_REFUSED, DISKS_DISPUTED);

@@ -32,7 +32,5 @@ struct snapshot_args {
 
 [[nodiscard]] enum ctl_exit snapshot_take(const struct ctl *ctl, const struct snapshot_args *args,
 					  char *err, size_t err_bytes);
-/* A date, in `text` or not. */
-const char *snapshot_time_text(time_t when, char text[64]);
 
 #endif

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "node/config_plan.h"
+#include "command/remusd_replies.h"
 #include "util.h"
 
 #define POLL_NS 50000000
@@ -29,7 +30,7 @@ static bool change_waits(const struct ctl *ctl)
 		return false;
 	}
 	json_array_foreach(json_object_get(status, "config_unapplied"), i, change)
-		waits |= config_key_waits(show_str(change, "key"));
+		waits |= config_key_waits(setting_change_of(change).key);
 	json_decref(status);
 	return waits;
 }

@@ -10,7 +10,6 @@
  */
 #include <errno.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -44,18 +43,7 @@ struct job {
 	size_t err_bytes;
 };
 
-static enum ctl_exit refuse(struct job *j, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
-
-static enum ctl_exit refuse(struct job *j, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	vsnprintf(j->err, j->err_bytes, fmt, ap);
-	va_end(ap);
-	return CTL_REFUSED;
-}
+#define refuse(j, ...) ((enum ctl_exit)set_err((j)->err, (j)->err_bytes, CTL_REFUSED, __VA_ARGS__))
 
 static const struct vm_config *config(const struct job *j)
 {
@@ -224,10 +212,9 @@ static enum ctl_exit too_late(struct job *j, const char *cmd, struct driver_devi
 /* `cmd`: "plug" or "unplug" (vm_devices.h). */
 static enum ctl_exit until_done(struct job *j, const char *cmd, struct driver_device dev)
 {
-	static const struct timespec pause = { .tv_nsec = POLL_NS };
 	uint64_t end_ns = now_mono_ns() + (uint64_t)j->ctl->timeout_ms * NS_PER_MS, ask_ns = 0;
 
-	for (;; nanosleep(&pause, NULL)) {
+	for (;; usleep(POLL_NS / 1000)) {
 		bool ask = now_mono_ns() >= ask_ns, done;
 		json_t *reply = NULL;
 		char waits[512];

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 #include <string.h>
-#include <time.h>
+#include <unistd.h>
 
 #include "config_value.h"
 #include "store_new.h"
@@ -28,9 +28,7 @@ static const struct vm_config *config(const struct job *j)
 
 static bool may_ask_again(uint64_t end_ns)
 {
-	static const struct timespec pause = { .tv_nsec = POLL_NS };
-
-	nanosleep(&pause, NULL);
+	usleep(POLL_NS / 1000);
 	return now_mono_ns() < end_ns;
 }
 

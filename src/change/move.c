@@ -7,12 +7,12 @@
  */
 #include <errno.h>
 #include <string.h>
-#include <time.h>
+#include <unistd.h>
 
 #include "change.h"
 #include "command/command.h"
 #include "node/remusd_ask.h"
-#include "node/remusd_replies.h"
+#include "command/remusd_replies.h"
 #include "util.h"
 
 #define LOOK_AGAIN_NS 200000000
@@ -20,11 +20,10 @@
 /* The guest runs at the other node, and this one is to have an epoch of it. */
 static enum ctl_exit wait_standby(const struct ctl *ctl, json_t **status, char *err, size_t err_bytes)
 {
-	static const struct timespec pause = { .tv_nsec = LOOK_AGAIN_NS };
 	const uint64_t wait_ns = (uint64_t)ctl->timeout_ms * NS_PER_MS;
 	const uint64_t sync_end = now_mono_ns() + (uint64_t)ctl_long_timeout_ms(ctl) * NS_PER_MS;
 	uint64_t end = now_mono_ns() + wait_ns;
-	long long epoch = 0;
+	uint64_t epoch = 0;
 	json_t *s = NULL;
 	enum ctl_exit x;
 	bool done;
@@ -35,16 +34,16 @@ static enum ctl_exit wait_standby(const struct ctl *ctl, json_t **status, char *
 		done = status_view(s).link_up && status_view(s).state == SEEN_STANDBY &&
 		       !json_is_true(json_object_get(s, "untried"));
 		/* An unfit backup gets epochs too, and they bring it no nearer. */
-		if (show_num(s, "epoch_committed") != epoch && !status_view(s).unfit)
+		if (remusd_status_of(s).epoch_committed != epoch && !status_view(s).unfit)
 			end = now_mono_ns() + wait_ns;
-		epoch = show_num(s, "epoch_committed");
+		epoch = remusd_status_of(s).epoch_committed;
 		/* A backup does not know how far its sync is. */
 		if (status_view(s).link_up && !status_view(s).unfit && !status_view(s).runs_guest)
 			end = max_u64(end, min_u64(now_mono_ns() + wait_ns, sync_end));
-	} while (x == CTL_DONE && !done && now_mono_ns() < end && nanosleep(&pause, NULL) == 0);
+	} while (x == CTL_DONE && !done && now_mono_ns() < end && usleep(LOOK_AGAIN_NS / 1000) == 0);
 	if (x == CTL_DONE && !done) {
 		set_err(err, err_bytes, -ETIMEDOUT, "it runs on %s, but is not protected yet: see "
-			"'remusctl status %s' there", show_str(s, "peer"), ctl->vm);
+			"'remusctl status %s' there", remusd_status_of(s).peer, ctl->vm);
 		x = CTL_REFUSED;
 	}
 	*status = s;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "node_remove.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -22,6 +21,7 @@
 #include "key_file.h"
 #include "lineage.h"
 #include "owner_lock.h"
+#include "read_file.h"
 #include "ticket.h"
 #include "ticket_json.h"
 #include "undo.h"
@@ -247,7 +247,7 @@ static int remove_path(const struct removal *r, const char *path, unsigned int d
 /* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX bounds it */
 static int remove_entries(const struct removal *r, const char *path, unsigned int depth)
 {
-	DIR *dir = opendir(path);
+	DIR_AUTO DIR *dir = opendir(path);
 	char inner[PATH_MAX];
 	struct dirent *e;
 	int rc = 0;
@@ -256,8 +256,6 @@ static int remove_entries(const struct removal *r, const char *path, unsigned in
 		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0 &&
 		    snprintf(inner, sizeof(inner), "%s/%s", path, e->d_name) < PATH_MAX)
 			rc = remove_path(r, inner, depth + 1);
-	if (dir != NULL)
-		closedir(dir);
 	return rc;
 }
 
@@ -319,7 +317,7 @@ static int sweep(const struct removal *r, const char *path, const char *prefix,
 {
 	char head[VM_NAME_MAX + 16], file[PATH_MAX];
 	size_t n = (size_t)snprintf(head, sizeof(head), "%s%s.", prefix, r->files->vm);
-	DIR *dir = opendir(path);
+	DIR_AUTO DIR *dir = opendir(path);
 	struct dirent *e;
 	int rc = 0;
 
@@ -331,8 +329,6 @@ static int sweep(const struct removal *r, const char *path, const char *prefix,
 		    !is_of_longer_name(r, e->d_name + strlen(prefix)) &&
 		    snprintf(file, sizeof(file), "%s/%s", path, e->d_name) < PATH_MAX)
 			rc = remove_path(r, file, 0);
-	if (dir != NULL)
-		closedir(dir);
 	return rc;
 }
 
@@ -453,13 +449,12 @@ static int remove_key(const struct removal *r, const char *path)
 /* remus-libvirt undefines its domain when the configuration is gone; then the name is free. */
 static void await_view(const struct removal *r)
 {
-	static const struct timespec pause = { .tv_nsec = 50000000 };
 	uint64_t end = now_mono_ns() + VIEW_MS * NS_PER_MS;
 	char marker[PATH_MAX];
 
 	snprintf(marker, sizeof(marker), VIEW_MARKER, r->files->vm);
 	while (access(marker, F_OK) == 0 && now_mono_ns() < end)
-		nanosleep(&pause, NULL);
+		usleep(50 * 1000);
 	if (access(marker, F_OK) == 0)
 		leave(r, r->files->vm, "libvirt domain, until libvirt responds");
 }

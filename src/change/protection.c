@@ -2,12 +2,12 @@
 /* protection.c - see change.h. */
 #include <errno.h>
 #include <string.h>
-#include <time.h>
+#include <unistd.h>
 
 #include "change.h"
 #include "command/command.h"
 #include "node/remusd_ask.h"
-#include "node/remusd_replies.h"
+#include "command/remusd_replies.h"
 #include "util.h"
 
 /* 0: done; -EAGAIN: not yet, with a line; else it has failed. */
@@ -32,7 +32,6 @@ static int judge_off(const json_t *status, char *err, size_t err_bytes)
 enum ctl_exit protection_switch_off(const struct ctl *ctl, json_t **status, char *err,
 				    size_t err_bytes)
 {
-	static const struct timespec pause = { .tv_nsec = 20000000 };
 	uint64_t deadline = now_mono_ns() + (uint64_t)ctl->timeout_ms * NS_PER_MS;
 	json_t *s = NULL;
 	enum ctl_exit x =
@@ -40,7 +39,7 @@ enum ctl_exit protection_switch_off(const struct ctl *ctl, json_t **status, char
 	int rc = -EAGAIN;
 
 	while (x == CTL_DONE && rc == -EAGAIN) {
-		nanosleep(&pause, NULL);
+		usleep(20 * 1000);
 		json_decref(s);
 		s = NULL;
 		x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, err_bytes);
@@ -96,14 +95,13 @@ static int not_yet(const json_t *status, uint64_t deadline, char *err, size_t er
  * --timeout.  remusd goes on trying. */
 enum ctl_exit protection_await(const struct ctl *ctl, json_t **status, char *err, size_t err_bytes)
 {
-	static const struct timespec pause = { .tv_nsec = 200000000 };
 	uint64_t wait_ns = (uint64_t)ctl->timeout_ms * 1000000u;
 	uint64_t deadline = now_mono_ns() + wait_ns;
 	struct seen last = { 0 };
 	json_t *s = NULL;
 	enum ctl_exit x;
 
-	for (;; nanosleep(&pause, NULL)) {
+	for (;; usleep(200 * 1000)) {
 		json_decref(s);
 		x = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, err_bytes);
 		if (x != CTL_DONE || status_view(s).is_protected)

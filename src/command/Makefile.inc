@@ -7,6 +7,9 @@ src_command_libcommand_a_SOURCES = \
 	src/command/command.h \
 	src/command/guardian.c \
 	src/command/guardian.h \
+	src/command/message.c \
+	src/command/message.h \
+	src/command/remusd_replies.h \
 	src/command/status_words.c \
 	src/command/text.c
 COMMAND_LIBS = src/command/libcommand.a $(CLUSTER_LIBS)

@@ -86,11 +86,10 @@ int show_percent(const json_t *status);
 /* What to do in this state, when there is something: "if beta is dead: ..."; "". */
 const char *show_advice(const json_t *status, char *buf, size_t bytes);
 /* "12.3 ms"; "4.5 MB" */
-const char *show_us(long long us, char *buf, size_t bytes);
+const char *show_us(uint64_t us, char *buf, size_t bytes);
 const char *show_bytes(double n, char *buf, size_t bytes);
 /* Members of an object, and of an object in it; 0 or "" when not there. */
 long long show_num(const json_t *j, const char *key);
-long long show_num2(const json_t *j, const char *outer, const char *key);
 const char *show_str(const json_t *j, const char *key);
 
 /* ---- text.c ---- */

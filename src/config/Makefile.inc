@@ -4,6 +4,8 @@
 src_libremus_a_SOURCES += \
 	src/config/archive_plan.c \
 	src/config/archive_plan.h \
+	src/config/config_names.c \
+	src/config/config_names.h \
 	src/config/corosync_cmap.c \
 	src/config/corosync_nodes.c \
 	src/config/corosync_nodes.h \

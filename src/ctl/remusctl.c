@@ -25,22 +25,6 @@
 
 struct command_line cli;
 
-/* Seconds, or with a unit: "5", "2s", "500ms". */
-static int parse_timeout(const char *text, int *out)
-{
-	uint64_t s;
-	uint32_t ms;
-
-	if (parse_uint(text, 1, TIMEOUT_MS_MAX / 1000, &s) == 0)
-		*out = (int)s * 1000;
-	else if (strchr(text, 's') != NULL &&
-		 parse_ms(text, 1, TIMEOUT_MS_MAX, &ms) == 0)
-		*out = (int)ms;
-	else
-		return -EINVAL;
-	return 0;
-}
-
 static int parse_estimate_option(int opt, const char *arg, char *err,
 				 size_t err_bytes)
 {
@@ -53,7 +37,7 @@ static int parse_estimate_option(int opt, const char *arg, char *err,
 				       "--interval must be %d to %d ms, not '%s'",
 				       VM_INTERVAL_MS_MIN, VM_INTERVAL_MS_MAX, arg);
 	} else if (opt == 'T') {
-		if (parse_timeout(arg, &ms) < 0)
+		if (ctl_parse_timeout(arg, TIMEOUT_MS_MAX, &ms) < 0)
 			return set_err(err, err_bytes, -EINVAL,
 				       "--duration must be 1 to 3600 seconds, not '%s'", arg);
 		cli.duration_ms = (uint32_t)ms;
@@ -79,6 +63,21 @@ static int leave_out(struct ctl *ctl, const char *nodes, char *err, size_t err_b
 	return 0;
 }
 
+int ctl_parse_timeout(const char *text, uint32_t most_ms, int *out)
+{
+	uint64_t s;
+	uint32_t ms;
+
+	if (parse_uint(text, 1, most_ms / 1000, &s) == 0)
+		*out = (int)s * 1000;
+	else if (strchr(text, 's') != NULL &&
+		 parse_ms(text, 1, most_ms, &ms) == 0)
+		*out = (int)ms;
+	else
+		return -EINVAL;
+	return 0;
+}
+
 static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 			size_t err_bytes)
 {
@@ -98,7 +97,7 @@ static int parse_option(struct ctl *ctl, int opt, const char *arg, char *err,
 	switch (opt) {
 	case 't':
 		ctl->timeout_given = true;
-		if (parse_timeout(arg, &ctl->timeout_ms) < 0)
+		if (ctl_parse_timeout(arg, TIMEOUT_MS_MAX, &ctl->timeout_ms) < 0)
 			return set_err(err, err_bytes, -EINVAL, "--timeout must be "
 				       "1 to 3600 seconds, not '%s'", arg);
 		return 0;

@@ -269,4 +269,7 @@ enum ctl_exit ctl_estimate(const struct ctl *ctl, char *err, size_t err_bytes);
 /* Has written everything itself when it fails without a line in `err`. */
 enum ctl_exit ctl_check(const struct ctl *ctl, char *err, size_t err_bytes);
 
+/* Seconds, or with a unit: "5", "2s", "500ms".  0 or -EINVAL. */
+int ctl_parse_timeout(const char *text, uint32_t most_ms, int *out);
+
 #endif

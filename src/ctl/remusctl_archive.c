@@ -28,8 +28,8 @@ static void print_snapshot(const struct ctl *ctl, const struct snapshot_args *ar
 			       i->disk->path[r->self]);
 	}
 	(void)fflush(stdout); /* whose lines are a script's; main() reports an error */
-	fprintf(stderr, "%s: snapshot: as of %s%s\n", ctl->vm, snapshot_time_text(r->time, text),
-		r->current ? "" : ", and stale");
+	fprintf(stderr, "%s: snapshot: as of %s%s\n", ctl->vm,
+		utc_text(r->time, text, "an unknown time"), r->current ? "" : ", and stale");
 }
 
 /* Images are told on one line, as scripts know it. */

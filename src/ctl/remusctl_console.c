@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "node/remote/remote.h"
+#include "command/remusd_replies.h"
 #include "remusctl.h"
 #include "util.h"
 
@@ -185,14 +186,13 @@ static enum ctl_exit find(const struct ctl *ctl, struct console *c, int *lock, c
 static enum ctl_exit find_again(const struct ctl *ctl, struct console *c, int *lock, char *err,
 				size_t err_bytes)
 {
-	static const struct timespec pause = { .tv_nsec = LOOK_AGAIN_NS };
 	uint64_t end = now_mono_ns() + (uint64_t)ctl->timeout_ms * 1000000u;
 	enum ctl_exit x;
 	json_t *s = NULL;
 	bool known, follows = ctl_is_served(ctl->config_dir);
 
 	do {
-		nanosleep(&pause, NULL);
+		usleep(LOOK_AGAIN_NS / 1000);
 		json_decref(s);
 		s = NULL;
 		x = find(ctl, c, lock, err, err_bytes);
@@ -203,16 +203,16 @@ static enum ctl_exit find_again(const struct ctl *ctl, struct console *c, int *l
 			 status_view(s).state == SEEN_FAILED);
 	} while (!known && caught == 0 && now_mono_ns() < end);
 	if (known && status_view(s).state == SEEN_FAILED)
-		set_err(err, err_bytes, -EIO, "the guest has stopped: %s", show_str(s, "reason"));
+		set_err(err, err_bytes, -EIO, "the guest has stopped: %s", remusd_status_of(s).reason);
 	else if (known)
 		set_err(err, err_bytes, -EIO,
 			"the guest runs on %s now: run 'remusctl console %s' "
-			"there", show_str(s, "peer"), ctl->vm);
+			"there", remusd_status_of(s).peer, ctl->vm);
 	else
 		set_err(err, err_bytes, -EIO,
 			"the guest no longer runs here, and %s does not report it: see 'remusctl "
 			"status %s' on both nodes",
-			s == NULL ? "the other node" : show_str(s, "peer"), ctl->vm);
+			s == NULL ? "the other node" : remusd_status_of(s).peer, ctl->vm);
 	json_decref(s);
 	return CTL_REFUSED;
 }

@@ -3,6 +3,7 @@
  * remusctl_do.c - the commands that a remusd carries out: the request, its reply
  * as text, and what comes next.
  */
+#include <inttypes.h>
 #include <errno.h>
 #include <string.h>
 #include <time.h>
@@ -13,6 +14,7 @@
 #include "change/config_next.h"
 #include "compression.h"
 #include "inspect/standing.h"
+#include "command/remusd_replies.h"
 #include "recover_policy.h"
 #include "remusctl.h"
 #include "util.h"
@@ -57,16 +59,17 @@ enum ctl_exit ctl_status(const struct ctl *ctl, char *err, size_t err_bytes)
 /* "web: checkpoint: done, epoch 12" */
 static void print_done(const struct ctl *ctl, const json_t *reply)
 {
+	const struct remusd_reply r = remusd_reply_of(reply);
 	char took[32];
 
 	printf("%s: %s: done", ctl->vm, ctl->cmd);
 	if (json_object_get(reply, "epoch") != NULL)
-		printf(", epoch %lld", show_num(reply, "epoch"));
+		printf(", epoch %" PRIu64, r.epoch);
 	if (json_object_get(reply, "took_us") != NULL)
-		printf(" in %s", show_us(show_num(reply, "took_us"), took,
+		printf(" in %s", show_us(r.took_us, took,
 					 sizeof(took)));
-	if (*show_str(reply, "message") != '\0')
-		printf(": %s", show_str(reply, "message"));
+	if (*r.message != '\0')
+		printf(": %s", r.message);
 	putchar('\n');
 }
 
@@ -112,7 +115,7 @@ static void print_where_to_activate(const struct ctl *ctl)
 	if (ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err,
 			sizeof(err)) == CTL_DONE && !status_view(s).link_up)
 		printf("%s: runs nowhere until 'remusctl activate %s' on %s\n",
-		       ctl->vm, ctl->vm, show_str(s, "peer"));
+		       ctl->vm, ctl->vm, remusd_status_of(s).peer);
 	json_decref(s);
 }
 
@@ -177,8 +180,8 @@ static void print_how_to_boot(const struct ctl *ctl)
 	if (ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, err, sizeof(err)) == CTL_DONE &&
 	    status_view(s).ticket == SEEN_TICKET_PROTECTED)
 		printf("%s: %s%s to boot it again: remusctl start %s --peer-is-dead\n", ctl->vm,
-		       show_str(s, "peer"),
-		       *show_str(s, "last_writes") == '\0' ?
+		       remusd_status_of(s).peer,
+		       *remusd_status_of(s).last_writes == '\0' ?
 			       " still holds its last checkpoint; only if it has not resumed that," :
 			       " may start it too; only if it does not run the guest,",
 		       ctl->vm);

@@ -51,14 +51,7 @@ static void usage(void)
 
 static int take_timeout(struct metrics *m, const char *text, char *err, size_t err_bytes)
 {
-	uint64_t s;
-	uint32_t ms;
-
-	if (parse_uint(text, 1, ASK_MS_MAX / 1000, &s) == 0)
-		m->ctl.timeout_ms = (int)s * 1000;
-	else if (strchr(text, 's') != NULL && parse_ms(text, 1, ASK_MS_MAX, &ms) == 0)
-		m->ctl.timeout_ms = (int)ms;
-	else
+	if (ctl_parse_timeout(text, ASK_MS_MAX, &m->ctl.timeout_ms) < 0)
 		return set_err(err, err_bytes, -EINVAL,
 			       "--timeout must be a time up to 60s, such as 500ms, not '%s'", text);
 	return 0;

@@ -2,13 +2,16 @@
 /* remusctl_reload.c - `remusctl reload`, and differences between configurations as text. */
 #include <string.h>
 
+#include "command/remusd_replies.h"
 #include "remusctl.h"
 
 #define NEXT_ROWS_MAX 6
 
 static const char *value_of(const json_t *change, const char *side)
 {
-	return json_is_string(json_object_get(change, side)) ? show_str(change, side) : "(none)";
+	const char *value = json_string_value(json_object_get(change, side));
+
+	return value != nullptr ? value : "(none)";
 }
 
 void show_change(FILE *f, const json_t *change)
@@ -23,14 +26,15 @@ void show_change(FILE *f, const json_t *change)
 	const char *when = "at the next boot";
 
 	for (size_t i = 0; i < sizeof(times) / sizeof(*times); i++)
-		if (strcmp(times[i].effect, show_str(change, "effect")) == 0)
+		if (strcmp(times[i].effect, setting_change_of(change).effect) == 0)
 			when = times[i].when;
-	fprintf(f, "%s: %s -> %s (%s)\n", show_str(change, "key"), value_of(change, "before"),
+	fprintf(f, "%s: %s -> %s (%s)\n", setting_change_of(change).key, value_of(change, "before"),
 		value_of(change, "after"), when);
 }
 
 void show_config_rows(FILE *f, const json_t *s)
 {
+	const struct remusd_status st = remusd_status_of(s);
 	const json_t *differs = json_object_get(s, "config_differs");
 	const json_t *unapplied = json_object_get(s, "config_unapplied");
 	const json_t *next = json_object_get(s, "config_next_boot");
@@ -38,30 +42,30 @@ void show_config_rows(FILE *f, const json_t *s)
 	bool needs_boot = false;
 	size_t i;
 
-	if (*show_str(s, "config_error") != '\0')
-		fprintf(f, "  %-10s %s\n", "bad file", show_str(s, "config_error"));
+	if (*st.config_error != '\0')
+		fprintf(f, "  %-10s %s\n", "bad file", st.config_error);
 	json_array_foreach(differs, i, change)
 		fprintf(f, "  %-10s %s: %s here, %s on %s\n", i == 0 ? "differs" : "",
-			show_str(change, "key"), value_of(change, "before"),
-			value_of(change, "after"), show_str(s, "peer"));
+			setting_change_of(change).key, value_of(change, "before"),
+			value_of(change, "after"), st.peer);
 	json_array_foreach(unapplied, i, change) {
 		fprintf(f, "  %-10s ", i == 0 ? "edited" : "");
 		show_change(f, change);
-		needs_boot |= strcmp(show_str(change, "effect"), "boot") == 0;
+		needs_boot |= strcmp(setting_change_of(change).effect, "boot") == 0;
 	}
 	if (needs_boot)
 		fprintf(f,
 			"  %-10s a remusd that starts with this file may not match the running "
 			"guest: undo the edit, and use 'remusctl edit %s'\n",
-			"", show_str(s, "vm"));
+			"", st.vm);
 	if (json_array_size(next) > NEXT_ROWS_MAX) {
 		fprintf(f, "  %-10s %zu changes: see 'remusctl apply %s --dry-run'\n", "next boot",
-			json_array_size(next), show_str(s, "vm"));
+			json_array_size(next), st.vm);
 		return;
 	}
 	json_array_foreach(next, i, change)
 		fprintf(f, "  %-10s %s: %s -> %s\n", i == 0 ? "next boot" : "",
-			show_str(change, "key"), value_of(change, "before"),
+			setting_change_of(change).key, value_of(change, "before"),
 			value_of(change, "after"));
 }
 

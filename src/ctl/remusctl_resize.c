@@ -4,18 +4,18 @@
 #include <limits.h>
 
 #include "config_value.h"
+#include "command/remusd_replies.h"
 #include "remusctl.h"
 #include "util.h"
 #include "vm_config.h"
 
 static void print(const struct ctl *ctl, const json_t *reply)
 {
+	const struct remusd_reply r = remusd_reply_of(reply);
 	char now[24], before[24], path[PATH_MAX];
 
-	printf("%s: %s has %s now, and had %s\n", ctl->vm,
-	       text_clean(show_str(reply, "disk"), path, sizeof(path)),
-	       size_str((uint64_t)show_num(reply, "bytes"), now),
-	       size_str((uint64_t)show_num(reply, "bytes_before"), before));
+	printf("%s: %s has %s now, and had %s\n", ctl->vm, text_clean(r.disk, path, sizeof(path)),
+	       size_str((uint64_t)r.bytes, now), size_str((uint64_t)r.bytes_before, before));
 	printf("%s, grow the partition and the file system\n",
 	       json_is_true(json_object_get(reply, "notified")) ? "In the guest" :
 								  "In the guest, rescan the disk");

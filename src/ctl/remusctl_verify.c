@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "archive/disk_verify.h"
+#include "command/remusd_replies.h"
 #include "remusctl.h"
 #include "util.h"
 
@@ -20,49 +21,51 @@ static const char *show_time(long long at, char *buf, size_t bytes)
 	return buf;
 }
 
-static const char *bytes_of(const json_t *v, const char *key, char buf[32])
+static const char *bytes_of(uint64_t bytes, char buf[32])
 {
-	return show_bytes((double)show_num(v, key), buf, 32);
+	return show_bytes((double)bytes, buf, 32);
 }
 
 static void put_result(FILE *f, const json_t *v)
 {
-	const char *result = show_str(v, "result");
+	const struct verify_report vs = verify_report_of(v);
+	const char *result = vs.result;
 	char n[32];
 
 	if (strcmp(result, "differs") == 0)
-		fprintf(f, "%s differ, not repaired", bytes_of(v, "unrepaired_bytes", n));
-	else if (show_num(v, "differed_bytes") > 0)
-		fprintf(f, "%s differed, repaired", bytes_of(v, "differed_bytes", n));
+		fprintf(f, "%s differ, not repaired", bytes_of(vs.unrepaired_bytes, n));
+	else if (vs.differed_bytes > 0)
+		fprintf(f, "%s differed, repaired", bytes_of(vs.differed_bytes, n));
 	else
 		fputs(strcmp(result, "unreadable") == 0 ? "equal where readable" : "equal", f);
-	if (show_num(v, "unreadable_bytes") > 0)
-		fprintf(f, ", %s unreadable on the primary", bytes_of(v, "unreadable_bytes", n));
+	if (vs.unreadable_bytes > 0)
+		fprintf(f, ", %s unreadable on the primary", bytes_of(vs.unreadable_bytes, n));
 }
 
 bool show_verified(FILE *f, const char *before, const json_t *status)
 {
 	const json_t *v = json_object_get(status, "verify");
-	const char *state = show_str(v, "state");
+	const char *state = verify_report_of(v).state;
 	bool idle = strcmp(state, "idle") == 0;
 	char when[40];
 
 	if (*state == '\0' || strcmp(state, "none") == 0)
 		return false;
 	fprintf(f, "%s%s", before,
-		show_num(v, "completed_at") == 0 ?
+		verify_report_of(v).completed_at == 0 ?
 			"never" :
-			show_time(show_num(v, "completed_at"), when, sizeof(when)));
+			show_time(verify_report_of(v).completed_at, when, sizeof(when)));
 	if (!idle)
 		fprintf(f, "; %s at %d %%", state,
-			verify_percent((double)show_num(v, "done_bytes"),
-				       (double)show_num(v, "total_bytes")));
-	if (show_num(v, "differed_bytes") > 0 || (idle && show_num(v, "completed_at") != 0)) {
+			verify_percent((double)verify_report_of(v).done_bytes,
+				       (double)verify_report_of(v).total_bytes));
+	if (verify_report_of(v).differed_bytes > 0 ||
+	    (idle && verify_report_of(v).completed_at != 0)) {
 		fputs(": ", f);
 		put_result(f, v);
 	}
-	if (idle && show_num(v, "due_at") != 0)
-		fprintf(f, "; next %s", show_time(show_num(v, "due_at"), when, sizeof(when)));
+	if (idle && verify_report_of(v).due_at != 0)
+		fprintf(f, "; next %s", show_time(verify_report_of(v).due_at, when, sizeof(when)));
 	return true;
 }
 

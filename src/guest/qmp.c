@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "line_buffer.h"
+#include "loop.h"
 #include "resting_timer.h"
 #include "unix_connect.h"
 #include "util.h"
@@ -66,9 +67,7 @@ static int on_fd(int32_t fd, int32_t revents, void *data);
 static void disconnect(struct qmp *q)
 {
 	if (q->fd >= 0) {
-		qb_loop_poll_del(q->loop, q->fd);
-		close(q->fd);
-		q->fd = -1;
+		loop_close(q->loop, &q->fd);
 	}
 	loop_timer_cancel(&q->timer);
 	loop_timer_cancel(&q->retry);

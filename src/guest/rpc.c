@@ -41,9 +41,7 @@ static void disconnect(struct rpc *c)
 {
 	if (c->fd < 0)
 		return;
-	qb_loop_poll_del(c->loop, c->fd);
-	close(c->fd);
-	c->fd = -1;
+	loop_close(c->loop, &c->fd);
 	for (struct slot *s = c->slot; s < c->slot + RPC_CALLS; s++) {
 		if (s->state != SLOT_POSTED)
 			continue;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "free_port.h"
 
-#include <dirent.h>
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -9,6 +8,7 @@
 #include <strings.h>
 
 #include "config_file.h"
+#include "config_names.h"
 #include "config_quote.h"
 #include "config_value.h"
 #include "witness_list.h"
@@ -43,23 +43,17 @@ unsigned int free_port(const char *dir, const char *name, unsigned int first)
 {
 	struct used u = { .port[WITNESS_PORT_DEFAULT - VM_PORT_DEFAULT] = true };
 	unsigned int line, i = first > VM_PORT_DEFAULT ? first - VM_PORT_DEFAULT : 0;
-	DIR *d = opendir(dir);
-	struct dirent *e;
-	char own[300], path[4096], why[256];
+	char path[4096], why[256];
+	CONFIG_NAMES(names, dir);
 
-	snprintf(own, sizeof(own), "%s.conf", name);
-	while (d != NULL && (e = readdir(d)) != NULL) {
-		const char *end = strrchr(e->d_name, '.');
-
-		if (end == NULL || strcmp(end, ".conf") != 0 || strcmp(e->d_name, own) == 0)
+	for (int k = 0; k < names.n; k++) {
+		if (strcmp(names.of[k]->d_name, name) == 0)
 			continue;
-		snprintf(path, sizeof(path), "%s/%s", dir, e->d_name);
+		snprintf(path, sizeof(path), "%s/%s.conf", dir, names.of[k]->d_name);
 		if (config_file_read(path, &line, look, &u, why, sizeof(why)) < 0)
 			fprintf(stderr, "%s:%u: %s; compare its port with that of %s\n", path, line,
 				why, name);
 	}
-	if (d != NULL)
-		closedir(d);
 	while (i < PORTS && u.port[i])
 		i++;
 	return VM_PORT_DEFAULT + i;

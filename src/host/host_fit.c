@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "host_fit.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <net/if.h>
@@ -14,6 +13,7 @@
 #include <unistd.h>
 
 #include "bridge_vlan.h"
+#include "config_names.h"
 #include "config_value.h"
 #include "disk_fit.h"
 #include "distribution.h"
@@ -330,15 +330,10 @@ static void look_at_others(struct fit *f, const char *dir)
 {
 	struct vm_config *other;
 	char path[PATH_MAX], err[16];
-	struct dirent *e;
-	DIR *d = opendir(dir);
+	CONFIG_NAMES(names, dir);
 
-	while (d != NULL && (e = readdir(d)) != NULL) {
-		const char *end = strrchr(e->d_name, '.');
-
-		if (end == NULL || strcmp(end, ".conf") != 0)
-			continue;
-		snprintf(path, sizeof(path), "%s/%s", dir, e->d_name);
+	for (int i = 0; i < names.n; i++) {
+		snprintf(path, sizeof(path), "%s/%s.conf", dir, names.of[i]->d_name);
 		/* A wrong one does not start, and is told by `list`. */
 		if (vm_config_load(&other, path, err, sizeof(err)) < 0)
 			continue;
@@ -348,8 +343,6 @@ static void look_at_others(struct fit *f, const char *dir)
 			f->has_address = f->remusd != 0 && has_address(f, other);
 		vm_config_free(other);
 	}
-	if (d != NULL)
-		closedir(d);
 }
 
 void host_fit_network(const struct vm_config *c, int self, const char *dir, host_fit_fn *fn,

@@ -10,7 +10,6 @@
 #include "port_owner.h"
 
 #include <arpa/inet.h>
-#include <dirent.h>
 #include <netinet/in.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -109,7 +108,7 @@ static bool has_socket(pid_t pid, const char *want)
 static void find_process(unsigned long inode, pid_t *pid, char *name,
 			 size_t name_bytes)
 {
-	DIR *d = opendir("/proc");
+	DIR_AUTO DIR *d = opendir("/proc");
 	char want[64];
 
 	if (d == NULL)
@@ -118,7 +117,6 @@ static void find_process(unsigned long inode, pid_t *pid, char *name,
 	do
 		*pid = process_next(d);
 	while (*pid != 0 && !has_socket(*pid, want));
-	closedir(d);
 	if (*pid != 0 && read_file_start(name, name_bytes, "/proc/%d/comm", (int)*pid) > 0)
 		name[strcspn(name, "\n")] = '\0';
 }

@@ -2,61 +2,28 @@
 #include "virsh.h"
 
 #include <stdlib.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #include "cluster_tool.h"
 #include "distribution.h"
-#include "source.h"
 #include "util.h"
+#include "virsh_run.h"
 
 #define VIRSH_MS 120000
-
-static int explain(const char *command, int status, int log, char *err, size_t err_bytes)
-{
-	char why[512] = "";
-
-	if (status == -ENOENT ||
-	    (status > 0 && WIFEXITED(status) && WEXITSTATUS(status) == CHILD_NOT_FOUND))
-		return set_err(err, err_bytes, -ENOENT,
-			       "cannot run virsh: install %s, or import a file",
-			       distribution_package(PACKAGE_VIRSH));
-	if (status < 0 || pread(log, why, sizeof(why) - 1, 0) <= 0)
-		snprintf(why, sizeof(why), "%s", status < 0 ? strerror(-status) : "no message");
-	for (char *c = why; (c = strchr(c, '\n')) != NULL;)
-		*c = c[1] == '\0' ? '\0' : ' ';
-	return set_err(err, err_bytes, -EIO, "'virsh %s' failed: %s", command, why);
-}
 
 /* A restore takes as long as the guest has memory, and a blockpull as its disk has data. */
 static char *run_with(const char *const *args, int fd, char *err, size_t err_bytes)
 {
-	const char *argv[16] = { "env",	    "LC_ALL=C",	 "virsh",
-				 "--quiet", "--connect", "qemu:///system" };
-	struct child_run run = { .argv = argv,
-				 .in = CHILD_NULL,
-				 .out = CHILD_CAPTURE,
-				 .err = memfd_create("virsh", MFD_CLOEXEC),
-				 .text_bytes = (size_t)IMPORT_BYTES_MAX,
-				 .fd3 = fd,
-				 .timeout_ms = strcmp(args[0], "restore") == 0 ||
-							       strcmp(args[0], "blockpull") == 0 ?
-						       0 :
-						       VIRSH_MS };
-	int status;
+	const struct virsh_call call = { .args = args,
+					 .fd3 = fd,
+					 .timeout_ms = is_one_of(args[0], "restore blockpull") ?
+							       0 :
+							       VIRSH_MS };
+	char *text = NULL;
 
-	for (size_t i = 0; args[i] != NULL; i++)
-		argv[6 + i] = args[i];
-	run.text = run.err < 0 ? NULL : malloc(run.text_bytes);
-	status = run.text == NULL ? -errno : child_run(&run);
-	if (status != 0) {
-		(void)explain(args[0], status, run.err, err, err_bytes);
-		free(run.text);
-		run.text = NULL;
-	}
-	if (run.err >= 0)
-		close(run.err);
-	return run.text;
+	if (virsh_run(&call, &text, err, err_bytes) == -ENOENT)
+		set_err(err, err_bytes, -ENOENT, "cannot run virsh: install %s, or import a file",
+			distribution_package(PACKAGE_VIRSH));
+	return text;
 }
 
 char *virsh(const char *const *args, char *err, size_t err_bytes)

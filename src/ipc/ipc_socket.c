@@ -18,6 +18,7 @@
 
 #include "ipc_name.h"
 #include "ipc_priv.h"
+#include "loop.h"
 
 #define CLIENTS_MAX 64
 
@@ -50,9 +51,7 @@ static void client_free(struct client *c)
 
 static void client_gone(struct client *c)
 {
-	qb_loop_poll_del(c->door->loop, c->fd);
-	close(c->fd);
-	c->fd = -1;
+	loop_close(c->door->loop, &c->fd);
 	c->requests++; /* ipc_gone() releases: it is freed here, once */
 	ipc_gone(c->door->server, c);
 	if (--c->requests == 0)

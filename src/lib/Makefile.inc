@@ -2,6 +2,7 @@
 # src/lib/Makefile.inc - helpers that know nothing of the product.
 
 src_libremus_a_SOURCES += \
+	src/lib/byte_order.h \
 	src/lib/compression.c \
 	src/lib/compression.h \
 	src/lib/discard.c \
@@ -85,6 +86,8 @@ src_libremus_a_SOURCES += \
 	src/lib/process/process_state.h \
 	src/lib/process/sandbox.c \
 	src/lib/process/sandbox.h \
+	src/lib/process/virsh_run.c \
+	src/lib/process/virsh_run.h \
 	src/lib/process/signals.c \
 	src/lib/process/signals.h
 nodist_src_libremus_a_SOURCES = src/lib/version.c

@@ -3,6 +3,7 @@
 #ifndef REMUS_READ_FILE_H
 #define REMUS_READ_FILE_H
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <sys/types.h>
@@ -18,6 +19,14 @@ ssize_t read_file_start(char *text, size_t text_bytes, const char *path, ...)
 /* The rest of the file and a NUL, to be freed.  0; or -errno, and *text is NULL.  -EFBIG: it has
  * more than `max_bytes`. */
 int read_to_end(int fd, size_t max_bytes, char **text, size_t *bytes);
+
+/* For a DIR * that is closed at the end of its scope; it may be NULL. */
+#define DIR_AUTO [[gnu::cleanup(dir_close)]]
+static inline void dir_close(DIR **dir)
+{
+	if (*dir != nullptr)
+		closedir(*dir);
+}
 
 /* A file of any length, line by line.  Only file_lines_close() reports an error. */
 struct file_lines {

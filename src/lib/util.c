@@ -28,6 +28,20 @@ static uint64_t clock_ns(clockid_t id)
 	return (uint64_t)ts.tv_sec * 1000000000u + (uint64_t)ts.tv_nsec;
 }
 
+uint64_t now_wall_ns(void)
+{
+	return clock_ns(CLOCK_REALTIME);
+}
+
+const char *utc_text(time_t when, char text[32], const char *unknown)
+{
+	struct tm tm;
+
+	if (when == 0 || gmtime_r(&when, &tm) == NULL || strftime(text, 32, "%F %T UTC", &tm) == 0)
+		return unknown;
+	return text;
+}
+
 void free_words(char **words)
 {
 	for (size_t i = 0; words != NULL && words[i] != NULL; i++)

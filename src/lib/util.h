@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
+#include <time.h>
 
 /* Write one line into err (always terminated, cut if too long) and return rc,
  * so that a failure is one statement:
@@ -21,6 +22,7 @@ void free_words(char **words); /* up to a NULL; NULL is allowed */
 uint64_t now_mono_ns(void); /* CLOCK_MONOTONIC: intervals */
 uint64_t now_thread_ns(void); /* this thread's time of a processor */
 uint64_t now_boot_ns(void); /* CLOCK_BOOTTIME: leases; runs through suspend */
+uint64_t now_wall_ns(void); /* CLOCK_REALTIME */
 
 #define NS_PER_MS UINT64_C(1000000)
 
@@ -28,6 +30,9 @@ static inline uint64_t now_boot_ms(void)
 {
 	return now_boot_ns() / NS_PER_MS;
 }
+
+/* "2027-01-09 12:00:00 UTC"; for 0, `unknown`. */
+const char *utc_text(time_t when, char text[32], const char *unknown);
 
 /* All of it, however many writes that takes.  0 or -errno. */
 int write_fully(int fd, const void *data, size_t bytes);

@@ -11,12 +11,12 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <glob.h>
 #include <qb/qblog.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "config_names.h"
 #include "config_value.h"
 #include "log.h"
 #include "read_file.h"
@@ -83,14 +83,11 @@ static int follow_running(json_t *followers, bool statistics)
 
 static int follow_configured(json_t *followers, bool statistics)
 {
-	glob_t files = { 0 };
-	int rc = glob(REMUS_CONFDIR "/*.conf", 0, NULL, &files) == GLOB_NOSPACE ? -ENOMEM : 0;
+	CONFIG_NAMES(names, REMUS_CONFDIR);
+	int rc = names.n == -ENOMEM ? names.n : 0;
 
-	for (size_t i = 0; rc == 0 && i < files.gl_pathc; i++) {
-		*strrchr(files.gl_pathv[i], '.') = '\0';
-		rc = follow(followers, basename(files.gl_pathv[i]), statistics);
-	}
-	globfree(&files);
+	for (int i = 0; rc == 0 && i < names.n; i++)
+		rc = follow(followers, names.of[i]->d_name, statistics);
 	return rc;
 }
 

@@ -2,7 +2,6 @@
 /* view_guest.c - see view_guest.h.  It sends remusd no request that changes anything. */
 #include "view_guest.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <qb/qblog.h>
 #include <stdio.h>
@@ -264,7 +263,7 @@ static bool has_guest_memory(pid_t pid)
 
 static pid_t find_qemu(pid_t remusd)
 {
-	DIR *all = opendir("/proc");
+	DIR_AUTO DIR *all = opendir("/proc");
 	struct process_stat st;
 	pid_t pid;
 
@@ -273,7 +272,6 @@ static pid_t find_qemu(pid_t remusd)
 	while ((pid = process_next(all)) != 0)
 		if (process_stat(pid, 0, &st) == 0 && st.parent == remusd && has_guest_memory(pid))
 			break;
-	closedir(all);
 	return pid;
 }
 

@@ -2,7 +2,6 @@
 /* metrics_ask.c - see metrics_ask.h. */
 #include "metrics_ask.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <pthread.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "archive/schedule/schedule.h"
+#include "config_names.h"
 #include "config_value.h"
 #include "node/spare.h"
 #include "util.h"
@@ -98,17 +98,6 @@ static void ask_all(struct asking *a)
 
 /* ---- which there are ---- */
 
-static int is_definition(const struct dirent *d)
-{
-	size_t len = strlen(d->d_name);
-	char vm[NAME_MAX + 1];
-
-	if (len <= 5 || strcmp(d->d_name + len - 5, ".conf") != 0)
-		return 0;
-	snprintf(vm, sizeof(vm), "%.*s", (int)(len - 5), d->d_name);
-	return vm_name_ok(vm);
-}
-
 static void free_vm(struct metrics_vm *vm)
 {
 	free(vm->vm);
@@ -135,24 +124,16 @@ int metrics_ask(const struct ctl *ctl, struct metrics_vm **vms, size_t *n, char 
 		size_t err_bytes)
 {
 	struct asking a = { .ctl = ctl };
-	struct dirent **files;
-	int found = scandir(ctl->config_dir, &files, is_definition, alphasort);
+	CONFIG_NAMES(names, ctl->config_dir);
 
-	if (found < 0)
-		return set_err(err, err_bytes, -errno,
-			       "%s: %s: VM configuration files belong there, see "
-			       "remus.conf(5)", ctl->config_dir, strerror(errno));
-	a.vms = calloc((size_t)found + 1, sizeof(*a.vms));
-	for (int i = 0; i < found; i++) {
-		if (a.vms != NULL)
-			a.vms[a.n].vm = strndup(files[i]->d_name, strlen(files[i]->d_name) - 5);
-		if (a.vms != NULL && a.vms[a.n].vm != NULL)
-			a.n++;
-		free(files[i]);
-	}
-	free(files);
+	if (names.n < 0)
+		return set_err(err, err_bytes, names.n, "%s: %s: VM configuration files belong there, see remus.conf(5)", ctl->config_dir, strerror(-names.n));
+	a.vms = calloc((size_t)names.n + 1, sizeof(*a.vms));
 	if (a.vms == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
+	for (int i = 0; i < names.n; i++)
+		if (vm_name_ok(names.of[i]->d_name) && (a.vms[a.n].vm = strdup(names.of[i]->d_name)) != NULL)
+			a.n++;
 	ask_all(&a);
 	for (size_t i = 0; i < a.n; i++)
 		a.vms[i].schedule = schedule_json(ctl->config_dir, a.vms[i].vm);

@@ -9,8 +9,6 @@ src_node_libnode_a_SOURCES = \
 	src/node/config_doc.h \
 	src/node/config_plan.c \
 	src/node/config_plan.h \
-	src/node/message.c \
-	src/node/message.h \
 	src/node/node_allow.c \
 	src/node/node_allow.h \
 	src/node/node_basics.c \
@@ -47,7 +45,6 @@ src_node_libnode_a_SOURCES = \
 	src/node/remote/remote_provide.c \
 	src/node/remusd_ask.c \
 	src/node/remusd_ask.h \
-	src/node/remusd_replies.h \
 	src/node/spare.c \
 	src/node/spare.h
 NODE_LIBS = src/node/libnode.a $(COMMAND_LIBS)

@@ -2,7 +2,6 @@
 #include "config_doc.h"
 
 #include <errno.h>
-#include <gnutls/gnutls.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -105,8 +104,6 @@ bool config_doc_same(const char *a, const char *b)
 	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-/* ---- in JSON ---- */
-
 int config_doc_copy(struct config_doc *d, const char *vm, const char *path, const char *text,
 		    char *err, size_t err_bytes)
 {
@@ -115,45 +112,6 @@ int config_doc_copy(struct config_doc *d, const char *vm, const char *path, cons
 	if (text != NULL && copy == NULL)
 		return set_err(err, err_bytes, -ENOMEM, "out of memory");
 	return config_doc_set(d, vm, path, copy, err, err_bytes);
-}
-
-json_t *config_doc_pack(const void *data, size_t bytes)
-{
-	gnutls_datum_t in = { (unsigned char *)(uintptr_t)data, (unsigned int)bytes }, out;
-	json_t *j;
-
-	if (data == NULL)
-		return json_null();
-	if (bytes == 0)
-		return json_string("");
-	if (gnutls_base64_encode2(&in, &out) < 0)
-		return NULL;
-	j = json_stringn((const char *)out.data, out.size);
-	gnutls_free(out.data);
-	return j;
-}
-
-json_t *config_doc_pack_text(const char *text)
-{
-	return config_doc_pack(text, text == NULL ? 0 : strlen(text));
-}
-
-char *config_doc_unpack(const json_t *j, size_t *bytes)
-{
-	gnutls_datum_t in = { (unsigned char *)(uintptr_t)json_string_value(j),
-			      (unsigned int)json_string_length(j) };
-	gnutls_datum_t out = { NULL, 0 };
-	char *data;
-
-	if (in.data == NULL || (in.size > 0 && gnutls_base64_decode2(&in, &out) < 0))
-		return NULL;
-	data = calloc(1, (size_t)out.size + 1);
-	if (data != NULL && out.size > 0)
-		memcpy(data, out.data, out.size);
-	if (bytes != NULL)
-		*bytes = out.size;
-	gnutls_free(out.data);
-	return data;
 }
 
 /* ---- lines ---- */

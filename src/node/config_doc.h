@@ -6,8 +6,6 @@
 #ifndef REMUS_CONFIG_DOC_H
 #define REMUS_CONFIG_DOC_H
 
-#include <jansson.h>
-
 #include "vm_config.h"
 
 struct config_doc {
@@ -31,12 +29,6 @@ int config_doc_load(struct vm_config **out, const char *vm, const char *path, co
 int config_doc_read(char **text, const char *path, char *err, size_t err_bytes);
 /* The same, but bytes that are not UTF-8 pass: versions up to 0.5.0 have archived such files. */
 int config_doc_read_archived(char **text, const char *path, char *err, size_t err_bytes);
-
-/* Bytes as a JSON string in base64, since a file need not be UTF-8.  NULL becomes null. */
-json_t *config_doc_pack(const void *data, size_t bytes);
-json_t *config_doc_pack_text(const char *text);
-/* From malloc(), with a NUL after it; NULL: `j` is no such string. */
-char *config_doc_unpack(const json_t *j, size_t *bytes);
 
 /* Two texts, of which each may be NULL. */
 bool config_doc_same(const char *a, const char *b);

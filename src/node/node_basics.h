@@ -4,7 +4,7 @@
 #define REMUS_NODE_BASICS_H
 
 #include "node_session.h"
-#include "remusd_replies.h"
+#include "command/remusd_replies.h"
 
 NODE_DECLARE(lock, nothing, nothing);
 

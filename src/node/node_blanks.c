@@ -95,10 +95,10 @@ int node_blanks_plan(const struct vm_config *cfg, const json_t *wanted, json_t *
 			rc = check_variables(cfg, bytes, err, err_bytes);
 		if (rc < 0)
 			return rc;
-		if (json_array_append_new(blanks, json_pack("{s:o, s:I}", "path",
-							    config_doc_pack_text(vm_disk_path(
-								    d, (unsigned int)self)),
-							    "bytes", bytes)) < 0)
+		if (json_array_append_new(
+			    blanks, json_pack("{s:o, s:I}", "path",
+					      base64_of_text(vm_disk_path(d, (unsigned int)self)),
+					      "bytes", bytes)) < 0)
 			return set_err(err, err_bytes, -ENOMEM, "out of memory");
 		*disks |= UINT32_C(1) << index;
 	}
@@ -115,7 +115,7 @@ static int for_each(const json_t *change, int (*fn)(const struct blank *b, char 
 	size_t i;
 
 	json_array_foreach(json_object_get(change, "blanks"), i, one) {
-		char *path = config_doc_unpack(json_object_get(one, "path"), NULL);
+		char *path = base64_decoded(json_object_get(one, "path"), NULL);
 		struct blank b = { .bytes = show_num(one, "bytes") };
 		int rc;
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "node_files.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -13,6 +12,7 @@
 #include <unistd.h>
 
 #include "command/command.h"
+#include "command/message.h"
 #include "config_file.h"
 #include "config_quote.h"
 #include "durable_file.h"
@@ -22,6 +22,7 @@
 #include "kept.h"
 #include "key_file.h"
 #include "node_blanks.h"
+#include "read_file.h"
 #include "util.h"
 
 void node_files_init(struct node_files *f, const char *dir, const char *vm)
@@ -67,7 +68,7 @@ json_t *node_files_change(const struct node_files *f)
 static int changed_conf(const struct node_files *f, const json_t *change, struct config_doc *d,
 			char *err, size_t err_bytes)
 {
-	char *text = config_doc_unpack(json_object_get(change, "conf"), NULL);
+	char *text = base64_decoded(json_object_get(change, "conf"), NULL);
 
 	set_err(err, err_bytes, -EINVAL, "%s is damaged: remove it", f->change);
 	(void)config_doc_set(d, f->vm, f->change, text, err, err_bytes);
@@ -92,7 +93,7 @@ static int key_of_change(const struct node_files *f, const json_t *change, struc
 			 char *err, size_t err_bytes)
 {
 	size_t bytes = 0;
-	char *data = config_doc_unpack(json_object_get(change, "key"), &bytes);
+	char *data = base64_decoded(json_object_get(change, "key"), &bytes);
 	struct config_doc d = { 0 };
 	int rc;
 
@@ -172,7 +173,7 @@ static const char *target_of(const char *path, char buf[PATH_MAX])
 	return realpath(path, buf) != NULL ? buf : path;
 }
 
-/* `content` as by config_doc_pack(); null removes the file. */
+/* `content` as by base64_of(); null removes the file. */
 static int put_file(const char *path, const json_t *content, const json_t *change, char *err,
 		    size_t err_bytes)
 {
@@ -183,7 +184,7 @@ static int put_file(const char *path, const json_t *content, const json_t *chang
 
 	if (!json_is_string(content))
 		rc = unlink(path) < 0 && errno != ENOENT ? -errno : durable_file_sync_dir(path);
-	else if ((data = config_doc_unpack(content, &bytes)) == NULL)
+	else if ((data = base64_decoded(content, &bytes)) == NULL)
 		rc = -ENOMEM;
 	else
 		rc = durable_file_write(target, data, bytes);
@@ -313,13 +314,12 @@ static int try_lock(struct node_files *f)
 
 int node_files_lock(struct node_files *f, int wait_ms, char *err, size_t err_bytes)
 {
-	static const struct timespec pause = { .tv_nsec = 20 * NS_PER_MS };
 	uint64_t deadline = now_boot_ms() + (uint64_t)wait_ms;
 	json_t *change;
 	int rc = 0;
 
 	while (f->lock_fd < 0 && (rc = try_lock(f)) == -EAGAIN && now_boot_ms() < deadline)
-		nanosleep(&pause, NULL);
+		usleep(20 * 1000);
 	if (rc == -EAGAIN)
 		return set_err(err, err_bytes, -EBUSY,
 			       "another command is changing %s: try again when it has finished",
@@ -374,7 +374,7 @@ static bool visit_other(const struct node_files *f, const char *file, node_other
 
 bool node_files_others(const struct node_files *f, node_other_fn *fn, void *ctx)
 {
-	DIR *dir = opendir(f->dir);
+	DIR_AUTO DIR *dir = opendir(f->dir);
 	bool found = false;
 	struct dirent *e;
 
@@ -382,7 +382,6 @@ bool node_files_others(const struct node_files *f, node_other_fn *fn, void *ctx)
 		return fn(ctx, NULL);
 	while (!found && (e = readdir(dir)) != NULL)
 		found = visit_other(f, e->d_name, fn, ctx);
-	closedir(dir);
 	return found;
 }
 

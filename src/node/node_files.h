@@ -37,7 +37,7 @@ void node_files_unlock(struct node_files *f);
 /* NAME.conf and NAME.conf.next.  One that is missing or invalid is no failure. */
 int node_files_read(const struct node_files *f, struct config_doc *conf, struct config_doc *next,
 		    char *err, size_t err_bytes);
-/* {"id", "state", "conf", "next", "key"}, the last three by config_doc_pack(), and the "blanks" of
+/* {"id", "state", "conf", "next", "key"}, the last three by base64_of(), and the "blanks" of
  * node_blanks.h; NULL: none. */
 json_t *node_files_change(const struct node_files *f);
 

@@ -229,9 +229,8 @@ static int judge(struct node_call *c, const struct prepare_request *q,
 static int record(struct node_call *c, const struct prepare_request *q, json_t *blanks)
 {
 	json_t *change = json_pack("{s:s, s:o, s:o, s:o, s:O}", "id", q->id, "conf",
-				   config_doc_pack_text(q->conf), "next",
-				   config_doc_pack_text(q->next), "key",
-				   config_doc_pack(q->key.data, q->key.bytes), "blanks", blanks);
+				   base64_of_text(q->conf), "next", base64_of_text(q->next), "key",
+				   base64_of(q->key.data, q->key.bytes), "blanks", blanks);
 	int rc = change == NULL ? set_err(c->err, sizeof(c->err), -ENOMEM, "out of memory") :
 				  node_files_prepare(c->files, change, c->err, sizeof(c->err));
 

@@ -87,8 +87,8 @@ static int make_roster(struct roster *r, const struct node_group *g, const struc
 	int rc = node_files_read(f, &conf, &next, err, err_bytes);
 
 	(void)config_doc_set(&recorded, f->vm, f->change,
-			     config_doc_unpack(json_object_get(change, "conf"), NULL),
-			     (char[8]){ 0 }, 8); /* an invalid one names no nodes */
+			     base64_decoded(json_object_get(change, "conf"), NULL), (char[8]){ 0 },
+			     8); /* an invalid one names no nodes */
 	json_decref(change);
 	if (wanted == NULL || !g->ctl->only_wanted_nodes) {
 		enlist(r, conf.cfg);

@@ -10,7 +10,7 @@
 #define REMUS_NODE_SESSION_H
 
 #include "config_doc.h"
-#include "message.h"
+#include "command/message.h"
 #include "node_files.h"
 #include "remusd_ask.h"
 

@@ -3,12 +3,12 @@
  * remusd_ask.c - one question to a machine's remusd, and what to do when there
  * is no answer.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "config_names.h"
 #include "ipc.h"
 #include "near_name.h"
 #include "node/remote/remote.h"
@@ -33,20 +33,13 @@ static enum ctl_exit exit_of_call(int rc)
 /* A definition that is called nearly like `vm`. */
 static bool find_near(const struct ctl *ctl, const char *vm, char near[256])
 {
-	DIR *d = opendir(ctl->config_dir);
+	CONFIG_NAMES(names, ctl->config_dir);
 	bool found = false;
-	struct dirent *e;
-	size_t len;
 
-	while (d != NULL && !found && (e = readdir(d)) != NULL) {
-		len = strlen(e->d_name);
-		if (len <= 5 || strcmp(e->d_name + len - 5, ".conf") != 0)
-			continue;
-		snprintf(near, 256, "%.*s", (int)(len - 5), e->d_name);
+	for (int i = 0; !found && i < names.n; i++) {
+		snprintf(near, 256, "%s", names.of[i]->d_name);
 		found = near_name(vm, near);
 	}
-	if (d != NULL)
-		closedir(d);
 	return found;
 }
 

@@ -4,7 +4,7 @@
 #define REMUS_REMUSD_ASK_H
 
 #include "command/command.h"
-#include "remusd_replies.h"
+#include "command/remusd_replies.h"
 
 /* Ask the remusd of `vm`.  CTL_DONE with a new reference in *reply (which may
  * still say "ok": false), else the exit code, with a line in `err` that says what

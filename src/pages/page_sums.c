@@ -2,24 +2,17 @@
 /* page_sums.c - see page_sums.h: the definition, and the choice. */
 #include "page_sums.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <string.h>
 #include <sys/random.h>
 #if defined(__x86_64__)
 #include <immintrin.h>
+
+#include "byte_order.h"
 #endif
 
 /* x^4 + x^3 + x + 1: what x^64 is in the field */
 #define REDUCED 0x1bu
-
-static uint64_t word_at(const uint8_t *p)
-{
-	uint64_t w;
-
-	memcpy(&w, p, sizeof(w));
-	return le64toh(w);
-}
 
 static uint64_t product(uint64_t a, uint64_t b)
 {
@@ -37,8 +30,8 @@ static uint64_t sum(const uint64_t *key, const uint8_t *group)
 	uint64_t s = 0;
 
 	for (size_t i = 0; i < PAGE_GROUP_BYTES / 8; i += 2)
-		s ^= product(word_at(group + 8 * i) ^ key[i],
-			     word_at(group + 8 * i + 8) ^ key[i + 1]);
+		s ^= product(load_le64(group + 8 * i) ^ key[i],
+			     load_le64(group + 8 * i + 8) ^ key[i + 1]);
 	return s;
 }
 
@@ -78,7 +71,7 @@ static uint64_t integer_sum(const struct page_sums_key *key, const uint8_t *grou
 
 #pragma GCC unroll 8
 	for (size_t i = 0; i < PAGE_GROUP_BYTES / 4; i += 2) {
-		uint64_t w = word_at(group + 4 * i), m0 = (uint32_t)w, m1 = w >> 32;
+		uint64_t w = load_le64(group + 4 * i), m0 = (uint32_t)w, m1 = w >> 32;
 
 		s_low += (low[i] + m0) * (low[i + 1] + m1);
 		s_high += (high[i] + m0) * (high[i + 1] + m1);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "page_view.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -71,7 +70,7 @@ static bool is_mapped_file(int fd, const struct mapped *m)
  * shows another device than statx(): then there is none, either.) */
 static int find_fd(const struct mapped *m, int *error)
 {
-	DIR *d = opendir("/proc/self/fd");
+	DIR_AUTO DIR *d = opendir("/proc/self/fd");
 	const struct dirent *e;
 	int fd = -1;
 
@@ -90,8 +89,6 @@ static int find_fd(const struct mapped *m, int *error)
 		*error = 0; /* it was that of another file */
 	else if (*error == 0)
 		*error = -errno;
-	if (d != NULL)
-		closedir(d);
 	return fd;
 }
 

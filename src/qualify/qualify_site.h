@@ -22,7 +22,7 @@
 #define REMUS_QUALIFY_SITE_H
 
 #include "command/command.h"
-#include "node/message.h"
+#include "command/message.h"
 
 #define QUALIFY_PROTOCOL 1
 /* Every host has this directory, and libqb wants it. */

@@ -8,7 +8,6 @@
  * The listener reads neither the network nor a key, so a connection's processes know one key.
  * admission.h bounds the processes that callers without a key can cause.
  */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <getopt.h>
@@ -36,6 +35,7 @@
 #include "node/node_group.h"
 #include "node/node_witness.h"
 #include "operations.h"
+#include "read_file.h"
 #include "signals.h"
 #include "util.h"
 #include "version.h"
@@ -199,7 +199,7 @@ static void settle(const struct ctl *server, const char *vm)
 /* Counts the recorded changes, and with `act` settles them. */
 static unsigned int each_change(const struct ctl *ctl, bool act)
 {
-	DIR *dir = opendir(ctl->config_dir);
+	DIR_AUTO DIR *dir = opendir(ctl->config_dir);
 	char vm[NAME_MAX + 1];
 	unsigned int n = 0;
 	struct dirent *e;
@@ -211,8 +211,6 @@ static unsigned int each_change(const struct ctl *ctl, bool act)
 		if (act)
 			settle(ctl, vm);
 	}
-	if (dir != NULL)
-		closedir(dir);
 	return n;
 }
 

@@ -84,11 +84,8 @@ static int sync_times(void *ctx, unsigned int disk)
 
 static uint64_t now_ns(void *ctx)
 {
-	struct timespec t;
-
 	(void)ctx;
-	clock_gettime(CLOCK_REALTIME, &t);
-	return to_ns(t);
+	return now_wall_ns();
 }
 
 static uint64_t draw(void *ctx)

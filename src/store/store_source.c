@@ -270,12 +270,7 @@ int store_accept(struct store *s, uint32_t peers_content)
 /* The peer's clock may be ahead of ours. */
 static uint64_t naming_time(const struct store *s, uint64_t peer_changed_ms)
 {
-	struct timespec t;
-
-	clock_gettime(CLOCK_REALTIME, &t);
-	return max_u64((uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / NS_PER_MS,
-		       max_u64(peer_changed_ms, s->peer_changed_ms)) +
-	       1;
+	return max_u64(now_wall_ns() / NS_PER_MS, max_u64(peer_changed_ms, s->peer_changed_ms)) + 1;
 }
 
 int store_mark_whole(struct store *s)

@@ -2,7 +2,6 @@
 /* stream_frame.c - see stream_frame.h. */
 #include "stream_frame.h"
 
-#include <endian.h>
 #include <string.h>
 
 static const char *const modes[STREAM_MODES] = {
@@ -34,46 +33,4 @@ uint32_t stream_checksum(struct digest *d, const uint8_t *head,
 	digest_bytes(d, head, head_bytes);
 	digest_bytes(d, body, bytes);
 	return (uint32_t)digest_value(d);
-}
-
-void stream_put16(uint8_t *p, uint16_t v)
-{
-	v = htole16(v);
-	memcpy(p, &v, sizeof(v));
-}
-
-void stream_put32(uint8_t *p, uint32_t v)
-{
-	v = htole32(v);
-	memcpy(p, &v, sizeof(v));
-}
-
-void stream_put64(uint8_t *p, uint64_t v)
-{
-	v = htole64(v);
-	memcpy(p, &v, sizeof(v));
-}
-
-uint16_t stream_get16(const uint8_t *p)
-{
-	uint16_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le16toh(v);
-}
-
-uint32_t stream_get32(const uint8_t *p)
-{
-	uint32_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le32toh(v);
-}
-
-uint64_t stream_get64(const uint8_t *p)
-{
-	uint64_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le64toh(v);
 }

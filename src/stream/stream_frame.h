@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "byte_order.h"
 #include "digest.h"
 #include "page_record.h"
 
@@ -48,12 +49,5 @@ bool stream_mode_parse(const char *text, enum stream_mode *out);
 /* d is for this alone. */
 uint32_t stream_checksum(struct digest *d, const uint8_t *head,
 			 size_t head_bytes, const uint8_t *body, size_t bytes);
-
-void stream_put16(uint8_t *p, uint16_t v);
-void stream_put32(uint8_t *p, uint32_t v);
-void stream_put64(uint8_t *p, uint64_t v);
-uint16_t stream_get16(const uint8_t *p);
-uint32_t stream_get32(const uint8_t *p);
-uint64_t stream_get64(const uint8_t *p);
 
 #endif

@@ -68,8 +68,8 @@ static int frame(struct stream_packer *p, enum stream_frame_type type,
 	int rc;
 
 	head[0] = (uint8_t)type;
-	stream_put32(head + 1, (uint32_t)bytes);
-	stream_put32(head + 5, stream_checksum(p->sum, head, 5, body, bytes));
+	store_le32(head + 1, (uint32_t)bytes);
+	store_le32(head + 5, stream_checksum(p->sum, head, 5, body, bytes));
 	rc = p->write(p->ctx, head, sizeof(head), false);
 	if (rc == 0)
 		rc = p->write(p->ctx, body, bytes, flush);
@@ -86,10 +86,10 @@ static int header(struct stream_packer *p)
 		return 0;
 	p->header_written = true;
 	memcpy(head, STREAM_PACK_MAGIC, 8);
-	stream_put16(head + 8, STREAM_PACK_VERSION);
-	stream_put16(head + 10, (uint16_t)p->mode);
-	stream_put64(head + 12, p->cache_bytes);
-	stream_put32(head + 20, stream_checksum(p->sum, head, 20, head, 0));
+	store_le16(head + 8, STREAM_PACK_VERSION);
+	store_le16(head + 10, (uint16_t)p->mode);
+	store_le64(head + 12, p->cache_bytes);
+	store_le32(head + 20, stream_checksum(p->sum, head, 20, head, 0));
 	return p->write(p->ctx, head, sizeof(head), false);
 }
 
@@ -158,10 +158,10 @@ static int page_data(struct stream_packer *p, const struct stream_event *ev)
 	if (p->others != NULL)
 		stream_state_pages(p->others);
 	at += varint_put(at, ev->pfns);
-	at += varint_put(at, stream_get32(ev->data + 12)); /* reserved */
+	at += varint_put(at, load_le32(ev->data + 12)); /* reserved */
 	p->pages = 0;
 	for (uint32_t i = 0; i < ev->pfns; i++) {
-		uint64_t pfn = stream_get64(pfns + 8 * (size_t)i);
+		uint64_t pfn = load_le64(pfns + 8 * (size_t)i);
 		uint64_t gfn = pfn & STREAM_PFN_MASK;
 		bool other = pfn >> 52 != top;
 
@@ -169,7 +169,7 @@ static int page_data(struct stream_packer *p, const struct stream_event *ev)
 		at += varint_put(at, zigzag((int64_t)(gfn - expected)) << 1 |
 				     other);
 		if (other) {
-			stream_put16(at, (uint16_t)top);
+			store_le16(at, (uint16_t)top);
 			at += 2;
 		}
 		expected = gfn + 1;
@@ -300,8 +300,8 @@ static int mark(struct stream_packer *p, enum stream_frame_type type,
 	if (p->others != NULL)
 		stream_state_checkpoint(p->others);
 	body[0] = (uint8_t)flags;
-	stream_put64(body + 1, p->bytes);
-	stream_put64(body + 9, digest_value(p->all));
+	store_le64(body + 1, p->bytes);
+	store_le64(body + 9, digest_value(p->all));
 	return rc < 0 ? rc : frame(p, type, body, sizeof(body));
 }
 

@@ -11,7 +11,7 @@
  */
 #include "stream_parse.h"
 
-#include <endian.h>
+#include <byteswap.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -19,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "byte_order.h"
 #include "util.h"
 
 #define XL_MAGIC "Xen saved domain, xl format\n \0 \r"
@@ -54,24 +55,6 @@ struct stream_parser {
 	char err[256];
 	uint8_t held[STREAM_HELD_MAX];
 };
-
-static uint32_t le32(const uint8_t *p)
-{
-	uint32_t v;
-
-	memcpy(&v, p, sizeof(v));
-	return le32toh(v);
-}
-
-static uint32_t be32(const uint8_t *p)
-{
-	return be32toh(htole32(le32(p)));
-}
-
-static uint64_t le64(const uint8_t *p)
-{
-	return le32(p) | (uint64_t)le32(p + 4) << 32;
-}
 
 /* at: behind the first byte that is held. */
 static int bad(struct stream_parser *p, size_t at, const char *fmt, ...)
@@ -147,11 +130,11 @@ static int start(struct stream_parser *p)
 static int xl_header(struct stream_parser *p)
 {
 	struct stream_event ev = { .kind = STREAM_HEADER };
-	uint32_t flags = le32(p->held + 36), more = le32(p->held + 44);
+	uint32_t flags = load_le32(p->held + 36), more = load_le32(p->held + 44);
 
 	if (memcmp(p->held, XL_MAGIC, XL_MAGIC_BYTES) != 0)
 		return bad(p, 0, "not an xl header");
-	if (le32(p->held + 32) != XL_BYTE_ORDER)
+	if (load_le32(p->held + 32) != XL_BYTE_ORDER)
 		return bad(p, 32, "xl's header has an unsupported byte order");
 	if (!(flags & XL_STREAM_V2))
 		return bad(p, 36, "legacy streams, of Xen 4.5 or older, are not supported");
@@ -167,7 +150,7 @@ static int xl_header(struct stream_parser *p)
 static int libxl_header(struct stream_parser *p)
 {
 	struct stream_event ev = { .kind = STREAM_HEADER };
-	uint32_t version = be32(p->held + 8), options = be32(p->held + 12);
+	uint32_t version = bswap_32(load_le32(p->held + 8)), options = bswap_32(load_le32(p->held + 12));
 
 	p->what = "libxl's header";
 	if (memcmp(p->held, LIBXL_MAGIC, 8) != 0)
@@ -187,12 +170,12 @@ static int libxc_header(struct stream_parser *p)
 {
 	struct stream_event ev = { .kind = STREAM_HEADER,
 				   .layer = STREAM_LIBXC };
-	uint32_t version = be32(p->held + 12);
+	uint32_t version = bswap_32(load_le32(p->held + 12));
 	unsigned int options = p->held[16] << 8 | p->held[17];
 	unsigned int shift = p->held[28] | p->held[29] << 8;
 
 	if (memcmp(p->held, LIBXC_MARKER, 8) != 0 ||
-	    be32(p->held + 8) != LIBXC_ID)
+	    bswap_32(load_le32(p->held + 8)) != LIBXC_ID)
 		return bad(p, 0, "no libxc stream after LIBXC_CONTEXT");
 	if (version != 2 && version != 3)
 		return bad(p, 12,
@@ -200,15 +183,15 @@ static int libxc_header(struct stream_parser *p)
 			   version);
 	if (options & OPTION_BIG_ENDIAN)
 		return bad(p, 16, "a big-endian libxc stream is not supported");
-	p->info.guest_type = le32(p->held + 24);
+	p->info.guest_type = load_le32(p->held + 24);
 	if (strcmp(stream_guest_name(p->info.guest_type), "?") == 0)
 		return bad(p, 24, "a guest of unknown type %" PRIu32,
 			   p->info.guest_type);
 	if (shift != REMUS_PAGE_SHIFT)
 		return bad(p, 28, "pages of 2^%u bytes are not supported", shift);
 	p->info.libxc_version = version;
-	p->info.xen_major = le32(p->held + 32);
-	p->info.xen_minor = le32(p->held + 36);
+	p->info.xen_major = load_le32(p->held + 32);
+	p->info.xen_minor = load_le32(p->held + 36);
 	return give_held(p, &ev, LIBXC_RECORD, RECORD_HEADER_BYTES);
 }
 
@@ -224,8 +207,8 @@ static int give_record(struct stream_parser *p, enum stream_layer layer,
 		       enum state next)
 {
 	struct stream_event ev = { .kind = STREAM_RECORD, .layer = layer,
-				   .type = le32(p->held),
-				   .length = le32(p->held + 4) };
+				   .type = load_le32(p->held),
+				   .length = load_le32(p->held + 4) };
 
 	p->left = padded(ev.length);
 	p->after = next;
@@ -235,7 +218,7 @@ static int give_record(struct stream_parser *p, enum stream_layer layer,
 static int check_record(struct stream_parser *p, enum stream_layer layer,
 			bool no_body)
 {
-	uint32_t type = le32(p->held), length = le32(p->held + 4);
+	uint32_t type = load_le32(p->held), length = load_le32(p->held + 4);
 
 	p->what = stream_record_name(layer, type);
 	if (*p->what == '?')
@@ -252,7 +235,7 @@ static int check_record(struct stream_parser *p, enum stream_layer layer,
 
 static int libxl_record(struct stream_parser *p)
 {
-	uint32_t type = le32(p->held);
+	uint32_t type = load_le32(p->held);
 	enum state next = LIBXL_RECORD;
 	int rc = check_record(p, STREAM_LIBXL, type == XL_END ||
 			      type == XL_LIBXC_CONTEXT ||
@@ -284,7 +267,7 @@ static int libxl_record(struct stream_parser *p)
 
 static int libxc_record(struct stream_parser *p)
 {
-	uint32_t type = le32(p->held);
+	uint32_t type = load_le32(p->held);
 	bool alone = !p->info.has_libxl;
 	enum state next = LIBXC_RECORD;
 	int rc = check_record(p, STREAM_LIBXC, type == XC_END ||
@@ -317,7 +300,7 @@ static int libxc_record(struct stream_parser *p)
 
 static int page_count(struct stream_parser *p)
 {
-	uint32_t length = le32(p->held + 4), count = le32(p->held + 8);
+	uint32_t length = load_le32(p->held + 4), count = load_le32(p->held + 8);
 
 	if (count == 0)
 		return bad(p, 8, "PAGE_DATA without pages");
@@ -337,13 +320,13 @@ static int pfns(struct stream_parser *p)
 	struct stream_event ev = { .kind = STREAM_PAGE_DATA,
 				   .layer = STREAM_LIBXC,
 				   .type = XC_PAGE_DATA,
-				   .length = le32(p->held + 4),
-				   .pfns = le32(p->held + 8) };
+				   .length = load_le32(p->held + 4),
+				   .pfns = load_le32(p->held + 8) };
 	uint64_t need;
 
 	for (uint32_t i = 0; i < ev.pfns; i++) {
 		size_t at = STREAM_PAGE_HEAD + 8 * (size_t)i;
-		uint64_t pfn = le64(p->held + at);
+		uint64_t pfn = load_le64(p->held + at);
 
 		if (pfn >> 60 >= 5 && pfn >> 60 <= 8)
 			return bad(p, at, "a page of unknown type %u",

@@ -127,7 +127,7 @@ size_t stream_state_pack(struct stream_state *s, struct page_packer *p,
 		      : page_writer_bytes(&w);
 	if (STREAM_STATE_HEAD + n >= bytes)
 		return 0;
-	stream_put16(dst, (uint16_t)(bytes - 1));
+	store_le16(dst, (uint16_t)(bytes - 1));
 	add(s, data, bytes);
 	return STREAM_STATE_HEAD + n;
 }
@@ -173,7 +173,7 @@ int stream_state_unpack(struct stream_state *s, struct page_unpacker *u,
 
 	if (len <= STREAM_STATE_HEAD)
 		return -EBADMSG;
-	n = (size_t)stream_get16(body) + 1;
+	n = (size_t)load_le16(body) + 1;
 	if (n > STREAM_STATE_MAX - s->bytes)
 		return -EBADMSG;
 	if (!make_room(s, n))

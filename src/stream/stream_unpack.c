@@ -81,16 +81,16 @@ static int give(struct stream_unpacker *u, const uint8_t *data, size_t bytes)
 static int header(struct stream_unpacker *u)
 {
 	const uint8_t *h = u->held;
-	uint64_t cache_bytes = stream_get64(h + 12);
+	uint64_t cache_bytes = load_le64(h + 12);
 
 	if (memcmp(h, STREAM_PACK_MAGIC, 8) != 0)
 		return bad(u, "this is not a packed stream");
-	u->version = stream_get16(h + 8);
+	u->version = load_le16(h + 8);
 	if (u->version < 1 || u->version > STREAM_PACK_VERSION)
 		return bad(u, "packed in an unsupported format version, %u", u->version);
-	if (stream_checksum(u->sum, h, 20, h, 0) != stream_get32(h + 20))
+	if (stream_checksum(u->sum, h, 20, h, 0) != load_le32(h + 20))
 		return bad(u, "the checksum of the header is wrong");
-	u->mode = (enum stream_mode)stream_get16(h + 10);
+	u->mode = (enum stream_mode)load_le16(h + 10);
 	if (cache_bytes > u->memory_max)
 		return bad(u,
 			   "unpacking needs %" PRIu64 " bytes of memory; the limit is "
@@ -122,9 +122,9 @@ static bool get_pfn(const uint8_t **at, const uint8_t *end, uint64_t *expected,
 	if (!varint_get(at, end, &v))
 		return false;
 	if (v & 1) {
-		if (end - *at < 2 || stream_get16(*at) == *top || stream_get16(*at) > 0xfff)
+		if (end - *at < 2 || load_le16(*at) == *top || load_le16(*at) > 0xfff)
 			return false;
-		*top = stream_get16(*at);
+		*top = load_le16(*at);
 		*at += 2;
 	}
 	v >>= 1;
@@ -150,7 +150,7 @@ static int page_data(struct stream_unpacker *u)
 	for (uint64_t i = 0; i < count; i++) {
 		if (!get_pfn(&at, end, &expected, &top, &pfn))
 			return bad(u, "a frame that names pages is malformed");
-		stream_put64(u->head + STREAM_PAGE_HEAD + 8 * i, pfn);
+		store_le64(u->head + STREAM_PAGE_HEAD + 8 * i, pfn);
 		if (stream_pfn_has_data(pfn))
 			u->gfns[u->pages++] = pfn & STREAM_PFN_MASK;
 	}
@@ -158,11 +158,11 @@ static int page_data(struct stream_unpacker *u)
 		return bad(u, "a frame that names pages is malformed");
 	stream_state_pages(u->others);
 	head = STREAM_PAGE_HEAD + 8 * (size_t)count;
-	stream_put32(u->head, 1); /* PAGE_DATA */
-	stream_put32(u->head + 4, (uint32_t)(head - 8 +
+	store_le32(u->head, 1); /* PAGE_DATA */
+	store_le32(u->head + 4, (uint32_t)(head - 8 +
 					    u->pages * REMUS_PAGE_SIZE));
-	stream_put32(u->head + 8, (uint32_t)count);
-	stream_put32(u->head + 12, (uint32_t)reserved);
+	store_le32(u->head + 8, (uint32_t)count);
+	store_le32(u->head + 12, (uint32_t)reserved);
 	return give(u, u->head, head);
 }
 
@@ -301,8 +301,8 @@ static int mark(struct stream_unpacker *u)
 		return bad(u, "an invalid mark of %" PRIu32 " bytes", u->frame.length);
 	if ((u->held[0] & ~(u->frame.type == FRAME_END ? STREAM_END_CUT : 0)) != 0)
 		return bad(u, "a mark has the unknown flags 0x%02x", u->held[0]);
-	if (stream_get64(u->held + 1) != u->bytes ||
-	    stream_get64(u->held + 9) != digest_value(u->all))
+	if (load_le64(u->held + 1) != u->bytes ||
+	    load_le64(u->held + 9) != digest_value(u->all))
 		return bad(u, "the unpacked data differs from the original");
 	if (u->frame.type == FRAME_CHECKPOINT) {
 		stream_state_checkpoint(u->others);
@@ -349,8 +349,8 @@ static int frame_header(struct stream_unpacker *u)
 	const uint8_t *h = u->held;
 
 	u->frame = (struct stream_frame){ .type = h[0],
-					  .length = stream_get32(h + 1),
-					  .checksum = stream_get32(h + 5) };
+					  .length = load_le32(h + 1),
+					  .checksum = load_le32(h + 5) };
 	if (u->frame.length == 0 || u->frame.length > STREAM_FRAME_MAX)
 		return bad(u, "a frame of %" PRIu32 " bytes; 1 to %" PRIu32
 			   " are allowed", u->frame.length, STREAM_FRAME_MAX);

@@ -151,7 +151,7 @@ static int on_event(void *ctx, const struct stream_event *ev)
 	(void)ctx;
 	if (ev->kind == STREAM_PAGE_DATA) {
 		for (uint32_t i = 0; i < ev->pfns; i++) {
-			uint64_t pfn = stream_get64(ev->data +
+			uint64_t pfn = load_le64(ev->data +
 						    STREAM_PAGE_HEAD +
 						    8 * (size_t)i);
 

@@ -101,8 +101,8 @@ static void frame(struct bytes *b, uint8_t type, const uint8_t *body,
 
 	CHECK(d != NULL);
 	head[0] = type;
-	stream_put32(head + 1, bytes);
-	stream_put32(head + 5, stream_checksum(d, head, 5, body, bytes));
+	store_le32(head + 1, bytes);
+	store_le32(head + 5, stream_checksum(d, head, 5, body, bytes));
 	append(b, head, sizeof(head), false);
 	append(b, body, bytes, false);
 	digest_free(d);

@@ -196,7 +196,7 @@ static int list_for_sending(struct reading *r, json_t *f, const char *work, json
 	    strcmp(name, r->only) != 0)
 		return 0;
 	archive_path(path, overlay ? work : r->dir, name);
-	if (json_object_set_new(files, name, config_doc_pack_text(path)) < 0)
+	if (json_object_set_new(files, name, base64_of_text(path)) < 0)
 		return set_err(ERR(r), -ENOMEM, "out of memory");
 	return overlay ? join_for_sending(r, f, path) : 0;
 }
@@ -213,7 +213,7 @@ static enum ctl_exit restore_elsewhere(struct reading *r)
 	if (rc < 0)
 		return x;
 	files = json_pack("{s:o}", ARCHIVE_INDEX,
-			  config_doc_pack_text(archive_path(path, work.path, ARCHIVE_INDEX)));
+			  base64_of_text(archive_path(path, work.path, ARCHIVE_INDEX)));
 	for (size_t i = 0; rc == 0 && i < json_array_size(entries); i++)
 		rc = list_for_sending(r, json_array_get(entries, i), work.path, files);
 	(void)json_object_del(r->index, "since"); /* it may be missing */

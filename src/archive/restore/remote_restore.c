@@ -74,7 +74,7 @@ static enum ctl_exit run(struct restore *r, const char *input)
 
 	q.maps = message_own(&q, json_array());
 	for (unsigned int i = 0; i < r->args.maps; i++)
-		if (json_array_append_new(q.maps, config_doc_pack_text(r->args.map[i])) < 0)
+		if (json_array_append_new(q.maps, base64_of_text(r->args.map[i])) < 0)
 			return set_err(ERR(r), CTL_REFUSED, "out of memory");
 	x = remote_call(r->remote, op_restore_run(&q, &reply), INT_MAX, ERR(r));
 	if (x == CTL_DONE && (json_array_extend(r->plan, reply.disks) < 0 ||
@@ -90,7 +90,7 @@ enum ctl_exit remote_restore(struct restore *r, json_t *files, const char *input
 
 	json_object_foreach(files, name, packed) {
 		size_t bytes;
-		char *path = config_doc_unpack(packed, &bytes);
+		char *path = base64_decoded(packed, &bytes);
 		const int rc = path != NULL ? send_file(r, name, path) :
 					      set_err(ERR(r), -ENOMEM, "out of memory");
 
@@ -229,7 +229,7 @@ static int serve_restore_run(struct node_call *c, const struct restore_run_reque
 			       CTL_MAPS_MAX);
 	for (; rc == 0 && args.maps < json_array_size(q->maps); args.maps++) {
 		args.map[args.maps] = map[args.maps] =
-			config_doc_unpack(json_array_get(q->maps, args.maps), NULL);
+			base64_decoded(json_array_get(q->maps, args.maps), NULL);
 		rc = map[args.maps] != NULL ?
 			     0 :
 			     NODE_FAIL(c, -EBADMSG, "the member 'maps' is not base64");

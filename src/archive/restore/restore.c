@@ -8,6 +8,7 @@
 #include "node/node_files.h"
 #include "command/command.h"
 #include "node/config_doc.h"
+#include "command/remusd_replies.h"
 #include "restore.h"
 #include "util.h"
 
@@ -80,12 +81,12 @@ static enum ctl_exit name_stopped(struct restore *r, const json_t *status)
 {
 	struct node_look look = { 0 };
 	enum ctl_exit x =
-		load(r->ctl, r->has_remusd ? show_str(status, "node") : NULL, &r->cfg, ERR(r));
+		load(r->ctl, r->has_remusd ? remusd_status_of(status).node : NULL, &r->cfg, ERR(r));
 
 	if (x == CTL_DONE && !r->has_remusd &&
 	    disks_check_applied(r->ctl, r->cfg, r->args.disk == NULL, &look, ERR(r)) < 0)
 		x = CTL_REFUSED;
-	if (x == CTL_DONE && source_check_node(r, &look, show_str(status, "peer")) < 0)
+	if (x == CTL_DONE && source_check_node(r, &look, remusd_status_of(status).peer) < 0)
 		x = CTL_REFUSED;
 	node_group_close(look.group);
 	if (x != CTL_DONE)
@@ -146,8 +147,7 @@ static enum ctl_exit restore_image(struct restore *r)
 	if (x != CTL_DONE)
 		return x;
 	if (r->remote != NULL)
-		return send_files(r,
-				  json_pack("{s:o}", "image", config_doc_pack_text(v.of[0].path)),
+		return send_files(r, json_pack("{s:o}", "image", base64_of_text(v.of[0].path)),
 				  "image");
 	if (restore_note(r, v.of[0].path, v.of[0].disk->path[r->cfg->self]) < 0)
 		return CTL_REFUSED;
@@ -166,7 +166,7 @@ static enum ctl_exit restore_directory(struct restore *r, const char *dir)
 		return restore_plan(r, &saved, &v) < 0 ? CTL_REFUSED : restore_images(r, &v);
 	files = json_object();
 	for (const struct saved_disk *d = saved.of; d < saved.of + saved.n; d++)
-		if (json_object_set_new(files, d->name, config_doc_pack_text(d->image)) < 0) {
+		if (json_object_set_new(files, d->name, base64_of_text(d->image)) < 0) {
 			json_decref(files);
 			return set_err(ERR(r), CTL_REFUSED, "out of memory");
 		}
@@ -252,13 +252,14 @@ static enum ctl_exit prepare_node(struct restore *r, const struct restore_input 
 
 	r->has_remusd = x == CTL_DONE;
 	if (r->has_remusd || x == CTL_NO_ANSWER)
-		x = load(r->ctl, r->has_remusd ? show_str(status, "node") : NULL, &r->cfg, ERR(r));
+		x = load(r->ctl, r->has_remusd ? remusd_status_of(status).node : NULL, &r->cfg,
+			 ERR(r));
 	if (x == CTL_DONE && status_view(status).runs_guest)
 		x = set_err(ERR(r), CTL_REFUSED, "the guest runs here: shut it down first");
 	if (x == CTL_DONE && status_view(status).state == SEEN_STANDBY &&
 	    status_view(status).link_up)
 		x = set_err(ERR(r), CTL_REFUSED, "the guest runs on %s: shut it down first",
-			    show_str(status, "peer"));
+			    remusd_status_of(status).peer);
 	json_decref(status);
 	return x == CTL_DONE ? check_nodes(r, in) : x;
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* schedule.c - the command schedule; see schedule.h. */
-#include <glob.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "archive/copy_job.h"
 #include "child_run.h"
+#include "config_names.h"
 #include "config_quote.h"
 #include "config_value.h"
 #include "node/config_change.h"
@@ -164,18 +164,13 @@ static enum ctl_exit change(struct setting *s, const struct schedule_args *args)
 enum ctl_exit schedule_run_all(const struct ctl *ctl, struct due_args args, char *err,
 			       size_t err_bytes)
 {
-	char pattern[PATH_MAX];
+	CONFIG_NAMES(names, ctl->config_dir);
 	unsigned int failures = 0;
-	glob_t found;
-	int rc;
 
-	snprintf(pattern, sizeof(pattern), "%s/*.conf", ctl->config_dir);
-	rc = glob(pattern, GLOB_ERR, NULL, &found);
-	for (size_t i = 0; rc == 0 && i < found.gl_pathc; i++) {
-		char *vm = strrchr(found.gl_pathv[i], '/') + 1;
+	for (int i = 0; i < names.n; i++) {
+		const char *vm = names.of[i]->d_name;
 		struct ctl one = *ctl;
 
-		vm[strlen(vm) - strlen(".conf")] = '\0';
 		one.vm = vm;
 		if (vm_name_ok(vm) && !standing_is_witness_file(ctl->config_dir, vm) &&
 		    schedule_run(&one, args, err, err_bytes) != CTL_DONE) {
@@ -183,8 +178,7 @@ enum ctl_exit schedule_run_all(const struct ctl *ctl, struct due_args args, char
 			failures++;
 		}
 	}
-	globfree(&found);
-	if (rc != 0 && rc != GLOB_NOMATCH)
+	if (names.n < 0)
 		return set_err(err, err_bytes, CTL_REFUSED, "%s cannot be read", ctl->config_dir);
 	return failures == 0 ? CTL_DONE :
 			       set_err(err, err_bytes, CTL_REFUSED, "schedule: failed for %u VM%s",

@@ -82,7 +82,7 @@ static int examine(pid_t pid, const char *vm, bool store, struct agent_process *
 
 int host_processes(void *ctx, const char *vm, bool store, struct agent_process *found, size_t max)
 {
-	DIR *all = opendir("/proc");
+	DIR_AUTO DIR *all = opendir("/proc");
 	int n = 0, rc = 0;
 
 	(void)ctx;
@@ -92,7 +92,6 @@ int host_processes(void *ctx, const char *vm, bool store, struct agent_process *
 		rc = examine(pid, vm, store, &found[n]);
 		n += rc > 0;
 	}
-	closedir(all);
 	return rc < 0 ? rc : n;
 }
 

@@ -2,7 +2,6 @@
 /* cluster_fencing.c - the rules are those of daemons/fenced in Pacemaker 2.1.5 and 3.0. */
 #include "cluster_fencing.h"
 
-#include <regex.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -26,18 +25,6 @@ xmlNode *cib_level(struct cib *c, const char *id)
 	return cib_first(c, CIB_LEVELS "[@id=$word]", id);
 }
 
-static bool matches_pattern(const char *pattern, const char *node)
-{
-	regex_t compiled;
-	bool matches;
-
-	if (regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB) != 0)
-		return false;
-	matches = regexec(&compiled, node, 0, NULL, 0) == 0;
-	regfree(&compiled);
-	return matches;
-}
-
 /* topology_matches() */
 static bool level_matches(struct text_pool *p, const xmlNode *level, const char *node)
 {
@@ -54,7 +41,7 @@ static bool level_matches(struct text_pool *p, const xmlNode *level, const char 
 	if (target != NULL)
 		return strcasecmp(target, node) == 0;
 	if (pattern != NULL)
-		return matches_pattern(pattern, node);
+		return text_matches(pattern, false, node);
 	return xml_first(p, level->doc, by_attribute) != NULL;
 }
 

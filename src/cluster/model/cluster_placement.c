@@ -4,7 +4,6 @@
 #include "cluster_placement.h"
 #include "cluster_types.h"
 
-#include <regex.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -115,18 +114,6 @@ struct tally {
 	const char *open_attributes; /* of all such rules */
 };
 
-static bool pattern_matches(const char *pattern, const char *id)
-{
-	bool inverted = pattern[0] == '!', matches;
-	regex_t compiled;
-
-	if (regcomp(&compiled, pattern + inverted, REG_EXTENDED | REG_NOSUB) != 0)
-		return false;
-	matches = regexec(&compiled, id, 0, NULL, 0) == 0;
-	regfree(&compiled);
-	return matches != inverted;
-}
-
 /* The role for which the constraint names the resource, or NULL.  A pattern is compared only with the
  * outermost ID (unpack_simple_location() in lib/pacemaker/pcmk_sched_location.c). */
 static const char *role_in(struct cib *c, xmlNode *location, const char *names)
@@ -135,8 +122,9 @@ static const char *role_in(struct cib *c, xmlNode *location, const char *names)
 	const char *pattern = xml_attribute(p, location, "rsc-pattern"), *rest = names;
 	const char *outermost = pool_next(p, &rest, BLANKS);
 
-	if (pattern != NULL ? outermost != NULL && pattern_matches(pattern, outermost) :
-			      is_one_of(xml_word(p, location, "rsc"), names))
+	if (pattern != NULL ?
+		    outermost != NULL && text_matches(pattern, pattern[0] == '!', outermost) :
+		    is_one_of(xml_word(p, location, "rsc"), names))
 		return xml_word(p, location, "role");
 	for (xmlNode *e = location; (e = xml_next(e, location)) != NULL;)
 		if (xml_is(e, "resource_ref") && is_one_of(xml_word(p, e, "id"), names))

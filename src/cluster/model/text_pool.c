@@ -2,6 +2,7 @@
 /* text_pool.c - see text_pool.h. */
 #include "text_pool.h"
 
+#include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
@@ -198,4 +199,16 @@ uint64_t text_checksum(const char *text)
 	while (*text != '\0')
 		sum = (sum ^ (unsigned char)*text++) * UINT64_C(0x100000001b3);
 	return sum & INT64_MAX;
+}
+
+bool text_matches(const char *pattern, bool is_inverted, const char *text)
+{
+	regex_t compiled;
+	bool matches;
+
+	if (regcomp(&compiled, pattern + is_inverted, REG_EXTENDED | REG_NOSUB) != 0)
+		return false;
+	matches = regexec(&compiled, text, 0, NULL, 0) == 0;
+	regfree(&compiled);
+	return matches != is_inverted;
 }

@@ -79,6 +79,10 @@ static inline bool is_one_of(const char *word, const char *words)
 	return word_number(word, words) != 0;
 }
 
+/* By an extended regular expression.  An inverted one begins with a !, as in a constraint's rsc-pattern.
+ * Pacemaker ignores an invalid one: false. */
+bool text_matches(const char *pattern, bool is_inverted, const char *text);
+
 /* FNV-1a, without the top bit. */
 uint64_t text_checksum(const char *text);
 

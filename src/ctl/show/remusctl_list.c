@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* remusctl_list.c - the command list: every machine that is defined here. */
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "config_names.h"
 #include "config_value.h"
 #include "inspect/standing.h"
 #include "remusctl.h"
@@ -13,13 +13,6 @@
 #include "vm_config.h"
 
 #define LIST_TIMEOUT_MS 2000 /* per VM: one that hangs must not hide the rest */
-
-static int is_conf(const struct dirent *d)
-{
-	size_t len = strlen(d->d_name);
-
-	return len > 5 && strcmp(d->d_name + len - 5, ".conf") == 0;
-}
 
 /* One VM as JSON: what its remusd says, or why it says nothing. */
 static json_t *one_vm(const struct ctl *ctl, struct standings *cluster, const char *vm,
@@ -54,12 +47,11 @@ static json_t *one_vm(const struct ctl *ctl, struct standings *cluster, const ch
 }
 
 static void list_one(const struct ctl *ctl, struct standings *cluster, json_t *all,
-		     const char *file, bool told)
+		     const char *vm, bool told)
 {
-	char path[PATH_MAX], vm[NAME_MAX + 1];
+	char path[PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/%s", ctl->config_dir, file);
-	snprintf(vm, sizeof(vm), "%.*s", (int)(strlen(file) - 5), file);
+	snprintf(path, sizeof(path), "%s/%s.conf", ctl->config_dir, vm);
 	if (standing_is_witness_file(ctl->config_dir, vm))
 		return;
 	if (vm_name_ok(vm))
@@ -75,22 +67,15 @@ json_t *list_machines(const struct ctl *ctl, char *err, size_t err_bytes)
 	json_t *all = json_array();
 	static bool told; /* top comes here every second */
 	struct standings cluster = { 0 };
-	struct dirent **files;
-	int n = scandir(ctl->config_dir, &files, is_conf, alphasort);
+	CONFIG_NAMES(names, ctl->config_dir);
 
-	if (n < 0) {
+	if (names.n < 0) {
 		json_decref(all);
-		set_err(err, err_bytes, -errno,
-			"%s: %s: VM configuration files belong there, see "
-			"remus.conf(5)", ctl->config_dir,
-			strerror(errno));
+		set_err(err, err_bytes, names.n, "%s: %s: VM configuration files belong there, see remus.conf(5)", ctl->config_dir, strerror(-names.n));
 		return NULL;
 	}
-	for (int i = 0; i < n; i++) {
-		list_one(ctl, &cluster, all, files[i]->d_name, told);
-		free(files[i]);
-	}
-	free(files);
+	for (int i = 0; i < names.n; i++)
+		list_one(ctl, &cluster, all, names.of[i]->d_name, told);
 	standings_free(&cluster);
 	told = true;
 	return all;

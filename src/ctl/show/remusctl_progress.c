@@ -2,6 +2,7 @@
 /* remusctl_progress.c - how far a copy to the backup is, and how long it will take. */
 #include <string.h>
 
+#include "command/remusd_replies.h"
 #include "page.h"
 #include "remusctl.h"
 #include "util.h"
@@ -62,11 +63,12 @@ static void put_time_left(char *line, size_t bytes, const struct progress *p, do
 
 void progress_of_sync(const json_t *status)
 {
+	const struct remusd_status st = remusd_status_of(status);
 	struct progress *p = &progress;
 	int percent = show_percent(status), columns = screen_columns(stderr);
-	double disks = (double)show_num(status, "disks_differ_bytes");
-	double left = disks + (double)(show_num(status, "sync_total_pages") -
-				       show_num(status, "sync_done_pages")) * REMUS_PAGE_SIZE;
+	double disks = (double)st.disks_differ_bytes;
+	double left = disks + (double)(st.sync_total_pages -
+				       st.sync_done_pages) * REMUS_PAGE_SIZE;
 	bool bars = columns >= NARROW;
 	char line[256];
 
@@ -78,7 +80,7 @@ void progress_of_sync(const json_t *status)
 	}
 	if (disks > p->disks)
 		p->disks = disks;
-	snprintf(line, sizeof(line), "%s:", show_str(status, "vm"));
+	snprintf(line, sizeof(line), "%s:", st.vm);
 	put_part(line, sizeof(line), "memory", percent, bars);
 	if (p->disks > 0)
 		put_part(line, sizeof(line), "disks", (int)(100 - disks * 100 / p->disks), bars);

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* remusctl_recoveries.c - the command recoveries: what a developer wants to know of a fault. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
+#include "command/remusd_replies.h"
 #include "remusctl.h"
 
 static void show_trace(const json_t *trace)
@@ -19,22 +21,24 @@ static void show_trace(const json_t *trace)
 
 static void show_record(const json_t *r)
 {
+	const struct recovery_record rec = recovery_record_of(r);
+
 	time_t at = (time_t)json_number_value(json_object_get(r, "time"));
-	const char *address = show_str(r, "address"), *detail = show_str(r, "detail");
+	const char *address = rec.address, *detail = rec.detail;
 	char when[32] = "?";
 	struct tm tm;
 
 	if (localtime_r(&at, &tm) != NULL)
 		strftime(when, sizeof(when), "%F %T", &tm);
-	printf("%s  %s[%lld] thread %lld: %s at %s", when, show_str(r, "program"),
-	       show_num(r, "pid"), show_num(r, "thread"), show_str(r, "signal"), show_str(r, "at"));
+	printf("%s  %s[%" PRIu64 "] thread %" PRIu64 ": %s at %s", when, rec.program,
+	       rec.pid, rec.thread, rec.signal, rec.at);
 	if (address[0] != '\0')
 		printf(", address %s", address);
-	printf("\n    %s\n    %s%s%s", show_str(r, "instruction"), show_str(r, "action"),
+	printf("\n    %s\n    %s%s%s", rec.instruction, rec.action,
 	       detail[0] == '\0' ? "" : ": ", detail);
 	if (json_object_get(r, "from_ms_ago") != NULL)
-		printf(", as it was %lld ms before", show_num(r, "from_ms_ago"));
-	printf(" (the guest was paused for %.1f ms)\n", (double)show_num(r, "stood_us") / 1000);
+		printf(", as it was %" PRIu64 " ms before", rec.from_ms_ago);
+	printf(" (the guest was paused for %.1f ms)\n", (double)rec.stood_us / 1000);
 	show_trace(json_object_get(r, "trace"));
 }
 
@@ -51,8 +55,8 @@ enum ctl_exit ctl_recoveries(const struct ctl *ctl, char *err, size_t err_bytes)
 		json_clean(reply);
 		json_array_foreach(json_object_get(reply, "records"), i, r)
 			show_record(r);
-		printf("%s: recovery %s; %lld survived\n", ctl->vm, show_str(reply, "recovery"),
-		       show_num(reply, "recoveries"));
+		printf("%s: recovery %s; %" PRIu64 " survived\n", ctl->vm, remusd_reply_of(reply).recovery,
+		       remusd_reply_of(reply).recoveries);
 	}
 	json_decref(reply);
 	return rc;

@@ -1,55 +1,57 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* remusctl_status.c - all of a machine's status, as a page for people. */
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "command/remusd_replies.h"
 #include "remusctl.h"
 
-static void row_us(FILE *f, const json_t *s, const char *title,
-		   const char *key)
+static void row_us(FILE *f, const char *title, struct spread us)
 {
 	char a[32], b[32], c[32];
 
-	fprintf(f, "  %-10s p50 %s, p99 %s, max %s\n", title,
-		show_us(show_num2(s, key, "p50"), a, sizeof(a)),
-		show_us(show_num2(s, key, "p99"), b, sizeof(b)),
-		show_us(show_num2(s, key, "max"), c, sizeof(c)));
+	fprintf(f, "  %-10s p50 %s, p99 %s, max %s\n", title, show_us(us.p50, a, sizeof(a)),
+		show_us(us.p99, b, sizeof(b)), show_us(us.max, c, sizeof(c)));
 }
 
 static void rows_peer(FILE *f, const json_t *s)
 {
+	const struct remusd_status st = remusd_status_of(s);
 	const struct status_view v = status_view(s);
 	char rtt[32];
 
-	fprintf(f, "  %-10s %s %s, %s", "peer", show_str(s, "peer"),
-		show_str(s, "peer_address"),
+	fprintf(f, "  %-10s %s %s, %s", "peer", st.peer,
+		st.peer_address,
 		v.link_up ? "connected" : "not connected");
-	if (v.link_up && show_num(s, "rtt_us") > 0)
+	if (v.link_up && st.rtt_us > 0)
 		fprintf(f, ", round trip %s",
-			show_us(show_num(s, "rtt_us"), rtt, sizeof(rtt)));
-	fprintf(f, "\n  %-10s %s, generation %lld%s\n", "ticket",
-		show_str(s, "ticket"), show_num(s, "generation"),
+			show_us(st.rtt_us, rtt, sizeof(rtt)));
+	fprintf(f, "\n  %-10s %s, generation %" PRIu64 "%s\n", "ticket",
+		st.ticket, st.generation,
 		v.witnesses == SEEN_LOST ? "; no majority of the witnesses answers" : "");
 }
 
 static void row_version(FILE *f, const json_t *s)
 {
-	const char *own = show_str(s, "version"), *peer = show_str(s, "peer_version");
+	const struct remusd_status st = remusd_status_of(s);
+	const char *own = st.version, *peer = st.peer_version;
 
 	if (*peer == '\0')
 		fprintf(f, "  %-10s %s\n", "version", own);
 	else if (strcmp(own, peer) == 0)
 		fprintf(f, "  %-10s %s on both nodes\n", "version", own);
 	else
-		fprintf(f, "  %-10s %s; %s runs %s\n", "version", own, show_str(s, "peer"), peer);
+		fprintf(f, "  %-10s %s; %s runs %s\n", "version", own, st.peer, peer);
 }
 
 /* Where there are any: what a copy still has to bring over, and what is wrong. */
 static void row_disks(FILE *f, const json_t *s)
 {
+	const struct remusd_status st = remusd_status_of(s);
 	const struct status_view v = status_view(s);
-	const char *peer = show_str(s, "peer");
-	const char *condition = show_str(s, "disks_condition");
+	const char *peer = st.peer;
+	const char *condition = st.disks_condition;
 	char differ[32];
 
 	if (strcmp(condition, "changed") == 0 || strcmp(condition, "replaced") == 0)
@@ -61,7 +63,7 @@ static void row_disks(FILE *f, const json_t *s)
 			"this version on both nodes\n", "disks", peer);
 	else if (v.disks == SEEN_GOOD)
 		fprintf(f, "  %-10s %s may differ from %s's\n", "disks",
-			show_bytes((double)show_num(s, "disks_differ_bytes"),
+			show_bytes((double)st.disks_differ_bytes,
 				   differ, sizeof(differ)), peer);
 	else if (v.disks == SEEN_TORN)
 		fprintf(f,
@@ -75,27 +77,29 @@ static void row_disks(FILE *f, const json_t *s)
 
 static void rows_audit(FILE *f, const json_t *s)
 {
-	const char *audit = show_str(s, "memory_audit");
-	long long passes = show_num(s, "memory_audit_passes");
-	long long age_s = show_num(s, "memory_audit_age_ms") / 1000;
+	const struct remusd_status st = remusd_status_of(s);
+	const char *audit = st.memory_audit;
+	uint64_t passes = st.memory_audit_passes;
+	uint64_t age_s = st.memory_audit_age_ms / 1000;
 	const char *limit = strcmp(audit, "partial") == 0
 				    ? "; the hypervisor's dirty log is not checked" : "";
 
 	if (strcmp(audit, "failing") == 0)
 		fprintf(f, "  %-10s not checked: it cannot be read, see the log\n", "memory");
 	else if ((strcmp(audit, "on") == 0 || *limit != '\0') && passes == 0)
-		fprintf(f, "  %-10s first audit running for %lld s%s\n", "memory", age_s, limit);
+		fprintf(f, "  %-10s first audit running for %" PRIu64 " s%s\n", "memory", age_s, limit);
 	else if (strcmp(audit, "on") == 0 || *limit != '\0')
-		fprintf(f, "  %-10s audit %lld completed %lld s ago%s\n", "memory", passes, age_s,
+		fprintf(f, "  %-10s audit %" PRIu64 " completed %" PRIu64 " s ago%s\n", "memory", passes, age_s,
 			limit);
-	if (show_num(s, "memory_mismatches") > 0)
-		fprintf(f, "  %-10s %s (%lld in all; see MEMORY AUDIT in remusctl(8))\n", "ALARM",
-			show_str(s, "memory_alarm"), show_num(s, "memory_mismatches"));
+	if (st.memory_mismatches > 0)
+		fprintf(f, "  %-10s %s (%" PRIu64 " in all; see MEMORY AUDIT in remusctl(8))\n", "ALARM",
+			st.memory_alarm, st.memory_mismatches);
 }
 
 static void row_clock(FILE *f, const json_t *s)
 {
-	const char *clock = show_str(s, "clock"), *why = show_str(s, "clock_reason");
+	const struct remusd_status st = remusd_status_of(s);
+	const char *clock = st.clock, *why = st.clock_reason;
 
 	if (strcmp(clock, "kept") == 0 && why[0] != '\0')
 		fprintf(f, "  %-10s kvmclock keeps time, the HPET does not: %s\n", "clock", why);
@@ -103,11 +107,12 @@ static void row_clock(FILE *f, const json_t *s)
 		fprintf(f, "  %-10s the guest keeps time\n", "clock");
 	else if (strcmp(clock, "loses") == 0)
 		fprintf(f, "  %-10s loses time, now %.1f s a minute: %s\n", "clock",
-			(double)show_num(s, "clock_loss_ppm") * 60 / 1e6, why);
+			(double)st.clock_loss_ppm * 60 / 1e6, why);
 }
 
 static void rows_interval(FILE *f, const json_t *s)
 {
+	const struct remusd_status st = remusd_status_of(s);
 	static const struct {
 		const char *limit, *cause;
 	} causes[] = {
@@ -116,20 +121,21 @@ static void rows_interval(FILE *f, const json_t *s)
 		{ "ack", "the backup's acknowledgements come too late" },
 		{ "host", "remusd is not scheduled in time on this host" },
 	};
-	const char *limit = show_str(s, "interval_limit");
+	const char *limit = st.interval_limit;
 	char actual[32];
 
 	for (size_t i = 0; i < sizeof(causes) / sizeof(*causes); i++) {
 		if (strcmp(limit, causes[i].limit) != 0)
 			continue;
 		fprintf(f, "  %-10s not kept: a checkpoint comes every %s (limit: %s)\n", "interval",
-			show_us(show_num(s, "interval_actual_us"), actual, sizeof(actual)), limit);
+			show_us(st.interval_actual_us, actual, sizeof(actual)), limit);
 		fprintf(f, "  %-10s %s: see remus-troubleshooting(7)\n", "", causes[i].cause);
 	}
 }
 
 static void rows_throttle(FILE *f, const json_t *s)
 {
+	const struct remusd_status st = remusd_status_of(s);
 	static const struct {
 		const char *limit, *cause;
 	} causes[] = {
@@ -137,10 +143,10 @@ static void rows_throttle(FILE *f, const json_t *s)
 		{ "cpu", "this host encodes" },
 		{ "backup", "the backup can process" },
 	};
-	const char *limit = show_str(s, "throttle_limit");
-	const char *disks = json_string_value(json_object_get(s, "disks_limit"));
+	const char *limit = st.throttle_limit;
+	const char *disks = st.disks_limit;
 
-	if (disks != NULL && strcmp(disks, "none") != 0)
+	if (*disks != '\0' && strcmp(disks, "none") != 0)
 		fprintf(f, "  %-10s disk requests wait (limit: %s): see remus-troubleshooting(7)\n",
 			"throttled", disks);
 	if (json_is_true(json_object_get(s, "throttle_refused")))
@@ -151,7 +157,7 @@ static void rows_throttle(FILE *f, const json_t *s)
 		if (strcmp(limit, causes[i].limit) != 0)
 			continue;
 		fprintf(f, "  %-10s the vCPUs are stopped %.1f %% of the time (limit: %s)\n",
-			"throttled", (double)show_num(s, "throttle_ppm") / 1e4, limit);
+			"throttled", (double)st.throttle_ppm / 1e4, limit);
 		fprintf(f, "  %-10s the guest writes more than %s: see remus-troubleshooting(7)\n",
 			"", causes[i].cause);
 	}
@@ -164,15 +170,15 @@ static void rows_places(FILE *f, const char *label, const json_t *places)
 	size_t i;
 
 	json_array_foreach(places, i, p)
-		fprintf(f, "  %-10s disk%lld: within %s from byte %lld\n", i == 0 ? label : "",
-			show_num(p, "disk"), show_bytes((double)show_num(p, "bytes"), n, sizeof(n)),
-			show_num(p, "offset"));
+		fprintf(f, "  %-10s disk%" PRIu64 ": within %s from byte %" PRIu64 "\n", i == 0 ? label : "",
+			disk_place_of(p).disk, show_bytes((double)disk_place_of(p).bytes, n, sizeof(n)),
+			disk_place_of(p).offset);
 }
 
 static void rows_bad_places(FILE *f, const json_t *status)
 {
 	const json_t *v = json_object_get(status, "verify"), *risks = json_object_get(v, "risks");
-	const char *vm = show_str(status, "vm");
+	const char *vm = remusd_status_of(status).vm;
 
 	for (size_t i = 0; i < json_array_size(risks); i++)
 		fprintf(f, "  %-10s %s\n", "risk", json_string_value(json_array_get(risks, i)));
@@ -190,25 +196,26 @@ static void rows_bad_places(FILE *f, const json_t *status)
 
 static void rows_epochs(FILE *f, const json_t *s)
 {
-	long long total = show_num(s, "sync_total_pages");
+	const struct remusd_status st = remusd_status_of(s);
+	uint64_t total = st.sync_total_pages;
 
-	fprintf(f, "  %-10s %lld committed; %lld checkpoints, one %severy "
-		"%lld ms; lag %lld ms\n", "epoch",
-		show_num(s, "epoch_committed"), show_num(s, "epochs"),
+	fprintf(f, "  %-10s %" PRIu64 " committed; %" PRIu64 " checkpoints, one %severy "
+		"%" PRIu64 " ms; lag %" PRIu64 " ms\n", "epoch",
+		st.epoch_committed, st.epochs,
 		json_is_true(json_object_get(s, "interval_auto")) ?
 			"when output waits, else " : "",
-		show_num(s, "interval_ms"), show_num(s, "lag_ms"));
+		st.interval_ms, st.lag_ms);
 	rows_interval(f, s);
 	rows_throttle(f, s);
 	if (status_view(s).state == SEEN_SYNCING && total > 0)
-		fprintf(f, "  %-10s %lld of %lld pages\n", "sync",
-			show_num(s, "sync_done_pages"), total);
-	row_us(f, s, "pause", "pause_us");
-	fprintf(f, "  %-10s p50 %lld, p99 %lld, max %lld pages\n", "dirty",
-		show_num2(s, "dirty_pages", "p50"),
-		show_num2(s, "dirty_pages", "p99"),
-		show_num2(s, "dirty_pages", "max"));
-	row_us(f, s, "ack", "ack_us");
+		fprintf(f, "  %-10s %" PRIu64 " of %" PRIu64 " pages\n", "sync",
+			st.sync_done_pages, total);
+	row_us(f, "pause", st.pause_us);
+	fprintf(f, "  %-10s p50 %" PRIu64 ", p99 %" PRIu64 ", max %" PRIu64 " pages\n", "dirty",
+		st.dirty_pages.p50,
+		st.dirty_pages.p99,
+		st.dirty_pages.max);
+	row_us(f, "ack", st.ack_us);
 	row_clock(f, s);
 	rows_audit(f, s);
 	row_disks(f, s);
@@ -219,44 +226,45 @@ static void rows_epochs(FILE *f, const json_t *s)
 
 static void rows_traffic(FILE *f, const json_t *s)
 {
+	const struct remusd_status st = remusd_status_of(s);
 	char raw[32], sent[32], rss[32], threads[32] = "";
 
-	if (show_num(s, "encode_threads") > 1)
-		snprintf(threads, sizeof(threads), ", %lld threads",
-			 show_num(s, "encode_threads"));
+	if (st.encode_threads > 1)
+		snprintf(threads, sizeof(threads), ", %" PRIu64 " threads",
+			 st.encode_threads);
 	fprintf(f, "  %-10s %s sent for %s of pages: ratio %.2f, compression "
 		"%s, now %s%s\n", "traffic",
-		show_bytes((double)show_num(s, "bytes_sent"), sent,
+		show_bytes((double)st.bytes_sent, sent,
 			   sizeof(sent)),
-		show_bytes((double)show_num(s, "bytes_raw"), raw, sizeof(raw)),
+		show_bytes((double)st.bytes_raw, raw, sizeof(raw)),
 		json_number_value(json_object_get(s, "ratio")),
-		show_str(s, "compression_mode"), show_str(s, "codec"),
+		st.compression_mode, st.codec,
 		threads);
-	fprintf(f, "  %-10s %s, %s: held %lld, released %lld, dropped %lld\n",
-		"gate", show_str(json_object_get(s, "gate"), "name"),
-		show_str(json_object_get(s, "gate"), "state"),
-		show_num2(s, "gate", "held"), show_num2(s, "gate", "released"),
-		show_num2(s, "gate", "dropped"));
+	fprintf(f, "  %-10s %s, %s: held %" PRIu64 ", released %" PRIu64 ", dropped %" PRIu64 "\n",
+		"gate", st.gate.name,
+		st.gate.state,
+		st.gate.held, st.gate.released,
+		st.gate.dropped);
 	if (status_view(s).role == SEEN_BACKUP) /* it counts no others */
-		fprintf(f, "  %-10s %lld full\n", "resyncs", show_num(s, "resyncs_full"));
+		fprintf(f, "  %-10s %" PRIu64 " full\n", "resyncs", st.resyncs_full);
 	else
-		fprintf(f, "  %-10s %lld, %lld of them full\n", "resyncs", show_num(s, "resyncs"),
-			show_num(s, "resyncs_full"));
+		fprintf(f, "  %-10s %" PRIu64 ", %" PRIu64 " of them full\n", "resyncs", st.resyncs,
+			st.resyncs_full);
 	fprintf(f,
 		"  %-10s driver %s, tracker %s, remusd uses %s of "
-		"memory\n", "how", show_str(s, "driver"),
-		show_str(s, "tracker"),
-		show_bytes((double)show_num(s, "rss_bytes"), rss,
+		"memory\n", "how", st.driver,
+		st.tracker,
+		show_bytes((double)st.rss_bytes, rss,
 			   sizeof(rss)));
-	if (show_str(s, "tracker_reason")[0] != '\0')
-		fprintf(f, "  %-10s %s\n", "", show_str(s, "tracker_reason"));
-	if (show_str(s, "pause_by_reason")[0] != '\0')
+	if (st.tracker_reason[0] != '\0')
+		fprintf(f, "  %-10s %s\n", "", st.tracker_reason);
+	if (st.pause_by_reason[0] != '\0')
 		fprintf(f, "  %-10s pauses %s: %s\n", "",
-			strcmp(show_str(s, "pause_by"), "qmp") == 0 ? "use QMP" : "stop all devices",
-			show_str(s, "pause_by_reason"));
-	if (show_num(s, "pause_fallbacks") > 0)
-		fprintf(f, "  %-10s %lld pauses stopped all devices, the last one for %s\n", "",
-			(long long)show_num(s, "pause_fallbacks"), show_str(s, "pause_fallback_cause"));
+			strcmp(st.pause_by, "qmp") == 0 ? "use QMP" : "stop all devices",
+			st.pause_by_reason);
+	if (st.pause_fallbacks > 0)
+		fprintf(f, "  %-10s %" PRIu64 " pauses stopped all devices, the last one for %s\n", "",
+			st.pause_fallbacks, st.pause_fallback_cause);
 }
 
 static void row_guest(FILE *f, const json_t *s)
@@ -272,7 +280,7 @@ static void row_guest(FILE *f, const json_t *s)
 	const json_t *addresses = json_object_get(s, "guest_addresses");
 
 	for (size_t i = 0; i < sizeof(states) / sizeof(*states); i++)
-		if (strcmp(show_str(s, "guest_agent"), states[i].state) == 0)
+		if (strcmp(remusd_status_of(s).guest_agent, states[i].state) == 0)
 			fprintf(f, "  %-10s %s\n", "guest", states[i].text);
 	for (size_t i = 0; i < json_array_size(addresses); i++)
 		if (json_is_string(json_array_get(addresses, i)))
@@ -287,45 +295,46 @@ static void rows_absent(FILE *f, const json_t *s)
 
 	json_array_foreach(json_object_get(s, "devices_absent"), i, device)
 		fprintf(f, "  %-10s %s %s is configured but not in the guest: run %s\n",
-			i == 0 ? "half done" : "", show_str(device, "kind"),
-			show_str(device, "name"),
-			strcmp(show_str(device, "kind"), "cd") == 0 ? "insert or eject again" :
+			i == 0 ? "half done" : "", absent_device_of(device).kind,
+			absent_device_of(device).name,
+			strcmp(absent_device_of(device).kind, "cd") == 0 ? "insert or eject again" :
 								      "attach or detach again");
 }
 
 static void put_rows(FILE *f, const json_t *s)
 {
-	const char *conflict = show_str(s, "disks_conflict");
-	const char *recovery = show_str(s, "recovery");
+	const struct remusd_status st = remusd_status_of(s);
+	const char *conflict = st.disks_conflict;
+	const char *recovery = st.recovery;
 	char summary[512], advice[256];
 
 	show_summary(s, summary, sizeof(summary));
-	fprintf(f, "%s on %s: %s\n", show_str(s, "vm"), show_str(s, "node"),
+	fprintf(f, "%s on %s: %s\n", st.vm, st.node,
 		summary);
 	if (*show_advice(s, advice, sizeof(advice)) != '\0' &&
 	    (*conflict == '\0' || status_view(s).output_waits))
 		fprintf(f, "  %-10s %s\n", "next", advice);
 	if (*conflict != '\0')
 		fprintf(f, "  %-10s %s\n", "next", conflict);
-	if (*show_str(s, "output_held") != '\0' && !status_view(s).output_waits)
-		fprintf(f, "  %-10s held for %lld ms: %s\n", "output",
-			show_num(s, "output_held_ms"), show_str(s, "output_held"));
+	if (*st.output_held != '\0' && !status_view(s).output_waits)
+		fprintf(f, "  %-10s held for %" PRIu64 " ms: %s\n", "output",
+			st.output_held_ms, st.output_held);
 	rows_peer(f, s);
 	row_guest(f, s);
-	if (*show_str(s, "vnc") != '\0')
-		fprintf(f, "  %-10s VNC at %s on %s\n", "display", show_str(s, "vnc"),
-			show_str(s, "node"));
+	if (*st.vnc != '\0')
+		fprintf(f, "  %-10s VNC at %s on %s\n", "display", st.vnc,
+			st.node);
 	rows_epochs(f, s);
 	rows_traffic(f, s);
 	if (*recovery != '\0' && strcmp(recovery, "off") != 0)
 		fprintf(f, "  %-10s %s\n", "recovery", recovery);
-	if (*show_str(s, "sandbox_reason") != '\0')
+	if (*st.sandbox_reason != '\0')
 		fprintf(f, "  %-10s not in force: %s; see remus-security(7)\n", "sandbox",
-			show_str(s, "sandbox_reason"));
-	if (*show_str(s, "unrestored") != '\0')
-		fprintf(f, "  %-10s %s\n", "lost", show_str(s, "unrestored"));
-	if (*show_str(s, "keeper_error") != '\0')
-		fprintf(f, "  %-10s %s\n", "keeper", show_str(s, "keeper_error"));
+			st.sandbox_reason);
+	if (*st.unrestored != '\0')
+		fprintf(f, "  %-10s %s\n", "lost", st.unrestored);
+	if (*st.keeper_error != '\0')
+		fprintf(f, "  %-10s %s\n", "keeper", st.keeper_error);
 	rows_absent(f, s);
 	show_config_rows(f, s);
 	row_version(f, s);

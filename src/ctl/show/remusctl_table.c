@@ -6,8 +6,10 @@
  * where there is no room even for the protection, each machine has a line for its name and
  * one for the rest.
  */
+#include <inttypes.h>
 #include <string.h>
 
+#include "command/remusd_replies.h"
 #include "remusctl.h"
 
 #define BAR_CELLS 10
@@ -81,23 +83,24 @@ static void tell_backup(struct row *r, struct status_view v)
 
 static void tell_other(struct row *r, const json_t *s)
 {
-	snprintf(r->cell[OTHER], sizeof(r->cell[OTHER]), "%s%s", show_str(s, "peer"),
+	snprintf(r->cell[OTHER], sizeof(r->cell[OTHER]), "%s%s", remusd_status_of(s).peer,
 		 status_view(s).link_up ? "" : " (no link)");
 }
 
 static void tell_figures(struct row *r, const json_t *s, const json_t *before, double seconds)
 {
-	long long sent = show_num(s, "bytes_sent") + show_num(s, "sync_bytes_sent") -
-			 show_num(before, "bytes_sent") - show_num(before, "sync_bytes_sent");
+	const struct remusd_status st = remusd_status_of(s);
+	long long sent = st.bytes_sent + st.sync_bytes_sent -
+			 remusd_status_of(before).bytes_sent - remusd_status_of(before).sync_bytes_sent;
 	char text[32], rate[40];
 
 	if (status_view(s).role != SEEN_PRIMARY)
 		return;
-	if (show_num2(s, "pause_us", "p99") > 0)
-		put(r, PAUSE, PAINT_NONE, show_us(show_num2(s, "pause_us", "p99"), text,
+	if (st.pause_us.p99 > 0)
+		put(r, PAUSE, PAINT_NONE, show_us(st.pause_us.p99, text,
 						  sizeof(text)));
 	if (status_view(s).link_up)
-		snprintf(r->cell[LAG], sizeof(r->cell[LAG]), "%lld ms", show_num(s, "lag_ms"));
+		snprintf(r->cell[LAG], sizeof(r->cell[LAG]), "%" PRIu64 " ms", st.lag_ms);
 	if (before == NULL || seconds <= 0 || sent < 0)
 		return; /* the first look, or a remusd that was started anew */
 	snprintf(rate, sizeof(rate), "%s/s", show_bytes((double)sent / seconds, text,
@@ -106,20 +109,20 @@ static void tell_figures(struct row *r, const json_t *s, const json_t *before, d
 }
 
 /* standing.h */
-static void tell_standing(struct row *r, const json_t *s)
+static void tell_standing(struct row *r, const json_t *standing)
 {
-	const char *state = show_str(s, "state");
+	const char *state = show_str(standing, "state");
 
-	put(r, HERE, strcmp(show_str(s, "here"), "stopped") == 0 ? PAINT_BAD : PAINT_NONE,
-	    show_str(s, "here"));
-	put(r, OTHER, PAINT_NONE, show_str(s, "primary"));
+	put(r, HERE, strcmp(show_str(standing, "here"), "stopped") == 0 ? PAINT_BAD : PAINT_NONE,
+	    show_str(standing, "here"));
+	put(r, OTHER, PAINT_NONE, show_str(standing, "primary"));
 	if (strcmp(state, "protected") == 0)
 		put(r, PROTECTION, PAINT_GOOD, state);
 	else if (strcmp(state, "protection-off") == 0)
 		put(r, PROTECTION, PAINT_BUSY, "switched off");
 	else if (strcmp(state, "unknown") == 0)
 		put(r, PROTECTION, PAINT_BAD, state);
-	else if (strcmp(show_str(s, "copy"), "syncing") == 0)
+	else if (strcmp(show_str(standing, "copy"), "syncing") == 0)
 		put(r, PROTECTION, PAINT_BUSY, "syncing");
 	else if (*state != '\0')
 		put(r, PROTECTION, PAINT_BAD, "none");
@@ -163,7 +166,7 @@ static void print_details(FILE *f, const json_t *vm)
 			screen_put_long(f, show_str(vm, "error"), DETAIL_INDENT);
 	} else if (s != NULL) {
 		show_summary(s, text, sizeof(text));
-		if (status_view(s).output_waits || *show_str(s, "reason") != '\0')
+		if (status_view(s).output_waits || *remusd_status_of(s).reason != '\0')
 			screen_put_long(f, text, DETAIL_INDENT);
 		if (*show_advice(s, text, sizeof(text)) != '\0')
 			screen_put_long(f, text, DETAIL_INDENT);

@@ -5,6 +5,7 @@
  *
  * Signal handlers set a flag; the terminal is put back on every way out.
  */
+#include <inttypes.h>
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
@@ -12,6 +13,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "command/remusd_replies.h"
 #include "remusctl.h"
 #include "util.h"
 
@@ -21,7 +23,7 @@
 
 struct sample {
 	uint64_t at_ns;
-	long long epochs, sent;
+	uint64_t epochs, sent;
 };
 
 struct top {
@@ -98,8 +100,9 @@ struct rates {
 
 static struct rates take_sample(struct top *t, const json_t *s)
 {
-	struct sample now = { now_mono_ns(), show_num(s, "epochs"),
-			      show_num(s, "bytes_sent") };
+	const struct remusd_status st = remusd_status_of(s);
+	struct sample now = { now_mono_ns(), st.epochs,
+			      st.bytes_sent };
 	double dt = (double)(now.at_ns - t->last.at_ns) / 1e9;
 	struct rates r = { 0, 0 };
 
@@ -115,11 +118,12 @@ static struct rates take_sample(struct top *t, const json_t *s)
 
 static void draw_bar(const json_t *s)
 {
+	const struct remusd_status st = remusd_status_of(s);
 	char bar[BAR_CELLS + 3];
 
-	printf("  %-10s %s %lld of %lld pages\n\n", "sync",
+	printf("  %-10s %s %" PRIu64 " of %" PRIu64 " pages\n\n", "sync",
 	       screen_bar(bar, sizeof(bar), show_percent(s) < 0 ? 0 : show_percent(s), BAR_CELLS),
-	       show_num(s, "sync_done_pages"), show_num(s, "sync_total_pages"));
+	       st.sync_done_pages, st.sync_total_pages);
 }
 
 static void draw_screen(struct top *t, const json_t *s)
@@ -129,9 +133,9 @@ static void draw_screen(struct top *t, const json_t *s)
 
 	fputs("\033[H\033[2J", stdout);
 	show_status(stdout, s);
-	printf("  %-10s %.1f epochs/s, %s/s sent, %lld bytes held\n\n", "now",
+	printf("  %-10s %.1f epochs/s, %s/s sent, %" PRIu64 " bytes held\n\n", "now",
 	       r.epochs, show_bytes(r.sent, sent, sizeof(sent)),
-	       show_num2(s, "gate", "held_bytes"));
+	       remusd_status_of(s).gate.held_bytes);
 	if (status_view(s).state == SEEN_SYNCING)
 		draw_bar(s);
 	fputs("Press q to quit; the VM keeps running\n", stdout);
@@ -139,22 +143,23 @@ static void draw_screen(struct top *t, const json_t *s)
 
 static void print_line(struct top *t, const json_t *s)
 {
+	const struct remusd_status st = remusd_status_of(s);
 	struct rates r = take_sample(t, s);
 	char summary[256];
 
 	show_summary(s, summary, sizeof(summary));
-	printf("%s: %s; epoch %lld; pause_us p50 %lld p99 %lld; dirty_pages "
-	       "p50 %lld p99 %lld; ratio %.2f; lag_ms %lld; held %lld; "
-	       "epochs/s %.1f", show_str(s, "vm"), summary,
-	       show_num(s, "epoch_committed"), show_num2(s, "pause_us", "p50"),
-	       show_num2(s, "pause_us", "p99"),
-	       show_num2(s, "dirty_pages", "p50"),
-	       show_num2(s, "dirty_pages", "p99"),
+	printf("%s: %s; epoch %" PRIu64 "; pause_us p50 %" PRIu64 " p99 %" PRIu64 "; dirty_pages "
+	       "p50 %" PRIu64 " p99 %" PRIu64 "; ratio %.2f; lag_ms %" PRIu64 "; held %" PRIu64 "; "
+	       "epochs/s %.1f", st.vm, summary,
+	       st.epoch_committed, st.pause_us.p50,
+	       st.pause_us.p99,
+	       st.dirty_pages.p50,
+	       st.dirty_pages.p99,
 	       json_number_value(json_object_get(s, "ratio")),
-	       show_num(s, "lag_ms"), show_num2(s, "gate", "held"), r.epochs);
-	if (show_num(s, "throttle_ppm") > 0)
-		printf("; throttled %.1f %% (%s)", (double)show_num(s, "throttle_ppm") / 1e4,
-		       show_str(s, "throttle_limit"));
+	       st.lag_ms, st.gate.held, r.epochs);
+	if (st.throttle_ppm > 0)
+		printf("; throttled %.1f %% (%s)", (double)st.throttle_ppm / 1e4,
+		       st.throttle_limit);
 	putchar('\n');
 }
 

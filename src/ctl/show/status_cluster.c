@@ -4,6 +4,7 @@
 #include "cluster.h"
 #include "cluster_fencing.h"
 #include "cluster_tool.h"
+#include "command/remusd_replies.h"
 #include "remusctl.h"
 #include "survival.h"
 #include "util.h"
@@ -45,16 +46,16 @@ static const char *failover(bool by_witnesses, const json_t *status)
 /* Why the agent does not boot the guest, where remusd cannot know. */
 static void row_of_agent(FILE *f, struct cib *c, const json_t *status)
 {
+	const struct remusd_status st = remusd_status_of(status);
 	const char *path = pool_format(
 		&c->pool,
 		NODE_STATE
 		"[@uname=$word]/transient_attributes//nvpair[@name='remus-%s-disks']/@value",
-		show_str(status, "vm"));
-	const char *advice = cib_texts(c, path, show_str(status, "node"));
+		st.vm);
+	const char *advice = cib_texts(c, path, st.node);
 	char clean[1024];
 
-	if (*advice != '\0' && *show_str(status, "disks_conflict") == '\0' &&
-	    !status_view(status).runs_guest)
+	if (*advice != '\0' && *st.disks_conflict == '\0' && !status_view(status).runs_guest)
 		row(f, "cluster", text_clean(advice, clean, sizeof(clean)));
 }
 
@@ -85,7 +86,7 @@ static void row_of_held_output(FILE *f, struct cib *c, const json_t *status)
 			    &c->pool,
 			    "would wait if the backup or its link failed now; before work on those, "
 			    "run 'remusctl protect %s --off'",
-			    show_str(status, "vm")));
+			    remusd_status_of(status).vm));
 	else if (v.ticket == SEEN_TICKET_PROTECTED)
 		row(f, "output",
 		    "waits until the backup is back, or Pacemaker manages the VM again");
@@ -93,6 +94,7 @@ static void row_of_held_output(FILE *f, struct cib *c, const json_t *status)
 
 static void rows(FILE *f, struct cib *c, const char *id, const json_t *status)
 {
+	const struct remusd_status st = remusd_status_of(status);
 	struct vm_config *cfg = NULL;
 	enum guard_need need;
 	const char *why;
@@ -102,8 +104,7 @@ static void rows(FILE *f, struct cib *c, const char *id, const json_t *status)
 		row(f, "cluster", err);
 		return;
 	}
-	if (cib_is_unmanaged(c, id, show_str(status, "node")) ||
-	    cib_is_unmanaged(c, id, show_str(status, "peer"))) {
+	if (cib_is_unmanaged(c, id, st.node) || cib_is_unmanaged(c, id, st.peer)) {
 		row(f, "cluster", "the VM is in maintenance, or unmanaged");
 		row(f, "failover", failover(witnesses_decide(c, id, cfg), status));
 		if (same(cfg->arbiter, "operator"))
@@ -128,7 +129,7 @@ void show_cluster_rows(FILE *f, const json_t *status)
 
 	(void)fflush(f); /* main() reports an error */
 	rc = cib_read(&c, PATIENCE_MS, err, sizeof(err));
-	id = rc == 0 ? cib_resource_of(&c, show_str(status, "vm")) : NULL;
+	id = rc == 0 ? cib_resource_of(&c, remusd_status_of(status).vm) : NULL;
 	if (id != NULL)
 		rows(f, &c, id, status);
 	else if (rc == -ETIMEDOUT) /* a VM can do without Pacemaker, so its absence is no news */

@@ -17,11 +17,9 @@
 static bool was_frozen(struct standby_away *a, uint32_t timeout_ms)
 {
 	uint64_t boot_ms = now_boot_ms(), real_ms, limit_ms = (uint64_t)CHECK_GAP_MS + timeout_ms;
-	struct timespec now = { 0 };
 	bool frozen;
 
-	clock_gettime(CLOCK_REALTIME, &now);
-	real_ms = (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / NS_PER_MS;
+	real_ms = now_wall_ns() / NS_PER_MS;
 	frozen = a->boot_ms != 0 &&
 		 (boot_ms > a->boot_ms + limit_ms || real_ms > a->real_ms + limit_ms);
 	a->boot_ms = boot_ms;

@@ -4,8 +4,8 @@
  * and others can test it without taking it.
  */
 #include "copy_queue.h"
+#include "read_file.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -114,7 +114,7 @@ static bool read_entry(int dir, const char *file, struct copy_entry *out)
 
 int copy_queue_ahead(const struct copy_queue *q, uint64_t now_ns, struct copy_ahead *out)
 {
-	DIR *dir = opendir(q->dir);
+	DIR_AUTO DIR *dir = opendir(q->dir);
 	const struct dirent *d;
 
 	*out = (struct copy_ahead){ 0 };
@@ -132,7 +132,6 @@ int copy_queue_ahead(const struct copy_queue *q, uint64_t now_ns, struct copy_ah
 		    read_entry(dirfd(dir), d->d_name, &other))
 			copy_ahead_add(out, &q->own, &other, now_ns);
 	}
-	closedir(dir);
 	return 0;
 }
 

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include "child_run.h"
@@ -15,60 +14,27 @@
 #include "nwfilter_rules.h"
 #include "read_file.h"
 #include "util.h"
+#include "virsh_run.h"
 
 #define VIRSH_MS 20000
-#define SAID_BYTES 160
-#define FILTER_BYTES_MAX ((size_t)4 << 20) /* libvirt's limit for a string: REMOTE_STRING_MAX */
+#define SAID_BYTES 200
+#define URI "nwfilter:///system"
 #define REST_CHECKS 4
 
 /* ---- virsh ---- */
 
-/* -EIO: virsh has failed, and `said` has its errors as one line.  `word` may be NULL. */
-static int virsh(const char *command, const char *word, int in, int out, char said[SAID_BYTES])
+/* As virsh_run().  `word` may be NULL. */
+static int query(const char *command, const char *word, char **out, char said[SAID_BYTES])
 {
-	int status = child_run(&(struct child_run){
-		.argv = ARGS("virsh", "--quiet", "--connect", "nwfilter:///system", command, word),
-		.in = in,
-		.out = out,
-		.err = CHILD_CAPTURE,
-		.text = said,
-		.text_bytes = SAID_BYTES,
-		.timeout_ms = VIRSH_MS });
-
-	for (char *end; (end = strchr(said, '\n')) != NULL;)
-		*end = end[1] != '\0' ? ' ' : '\0';
-	if (status < 0)
-		return set_err(said, SAID_BYTES, status, "virsh: %s", strerror(-status));
-	return status == 0 ? 0 : -EIO;
+	return virsh_run(&(struct virsh_call){ URI, ARGS(command, word), .timeout_ms = VIRSH_MS },
+			 out, said, SAID_BYTES);
 }
 
 static int tell(const char *command, const char *word)
 {
-	char said[SAID_BYTES] = "";
+	char said[SAID_BYTES];
 
-	return virsh(command, word, CHILD_NULL, CHILD_NULL, said);
-}
-
-/* The same, and *out gets the output, which the caller frees. */
-static int query(const char *command, const char *word, char **out, char said[SAID_BYTES])
-{
-	int fd = memfd_create("filter", MFD_CLOEXEC), rc;
-	size_t bytes;
-
-	*out = NULL;
-	if (fd < 0)
-		return set_err(said, SAID_BYTES, -ENOMEM, "out of memory or descriptors");
-	rc = virsh(command, word, CHILD_NULL, fd, said);
-	bytes = (size_t)min_u64((uint64_t)lseek(fd, 0, SEEK_END), FILTER_BYTES_MAX);
-	if (rc == 0)
-		*out = calloc(1, bytes + 1);
-	if (rc == 0 && (*out == NULL || pread(fd, *out, bytes, 0) != (ssize_t)bytes)) {
-		rc = set_err(said, SAID_BYTES, -ENOMEM, "out of memory");
-		free(*out);
-		*out = NULL;
-	}
-	close(fd);
-	return rc;
+	return query(command, word, NULL, said);
 }
 
 /* An nwfilter_dump_fn.  -ENOTCONN: libvirt does not respond. */
@@ -103,32 +69,37 @@ static bool is_bound_to_outer(const char *tap)
 	return is;
 }
 
+struct submission {
+	const struct vm_nic *nic;
+	const struct nwfilter_outer *outer;
+};
+
+static void write_submission(FILE *f, const void *ctx)
+{
+	const struct submission *s = ctx;
+
+	if (s->outer != NULL)
+		nwfilter_write_outer(f, s->nic, s->outer);
+	else
+		nwfilter_write_binding(f, s->nic);
+}
+
 /* Gives libvirt the outer filter, or without `outer` the binding. */
 static int submit(const struct vm_nic *nic, const struct nwfilter_outer *outer, char *err,
 		  size_t err_bytes)
 {
-	int fd = memfd_create("filter", MFD_CLOEXEC), rc = -ENOMEM;
-	FILE *f = fd < 0 ? NULL : fdopen(fd, "w");
-	char said[SAID_BYTES] = "out of memory or descriptors";
+	const char *command = outer != NULL ? "nwfilter-define" : "nwfilter-binding-create";
+	const struct virsh_call call = { URI, ARGS(command, "/dev/stdin"), write_submission,
+					 &(struct submission){ nic, outer },
+					 .timeout_ms = VIRSH_MS };
+	char said[SAID_BYTES];
+	int rc = virsh_run(&call, NULL, said, sizeof(said));
 
-	if (f != NULL && outer != NULL)
-		nwfilter_write_outer(f, nic, outer);
-	else if (f != NULL)
-		nwfilter_write_binding(f, nic);
-	/* virsh opens /dev/stdin anew, and so reads from the start. */
-	if (f != NULL && fflush(f) == 0 && !ferror(f))
-		rc = virsh(outer != NULL ? "nwfilter-define" : "nwfilter-binding-create",
-			   "/dev/stdin", fd, CHILD_NULL, said);
-	if (f != NULL)
-		(void)fclose(f); /* it was flushed */
-	else if (fd >= 0)
-		close(fd);
-	if (rc < 0)
-		return set_err(
-			err, err_bytes, rc,
-			"tap '%s': libvirt does not apply its filter: see libvirtd's log (%s)",
-			nic->tap, said);
-	return 0;
+	return rc == 0 ?
+		       0 :
+		       set_err(err, err_bytes, rc,
+			       "tap '%s': libvirt does not apply its filter: see libvirtd's log (%s)",
+			       nic->tap, said);
 }
 
 /* ---- checks of the host ---- */

@@ -39,16 +39,6 @@ struct tracker {
 	uint64_t entry[ENTRIES];
 };
 
-static int open_proc(pid_t pid, const char *name, int flags)
-{
-	char path[64];
-	int fd;
-
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
-	fd = open(path, flags | O_CLOEXEC);
-	return fd < 0 ? -errno : fd;
-}
-
 static int clear(int fd)
 {
 	return pwrite(fd, "4", 1, 0) == 1 ? 0 : -errno;
@@ -77,8 +67,8 @@ static bool bit_follows_writes(int pagemap, int clear_refs)
 
 static bool kernel_can(void)
 {
-	int pagemap = open_proc(getpid(), "pagemap", O_RDONLY);
-	int clear_refs = open_proc(getpid(), "clear_refs", O_WRONLY);
+	int pagemap = process_open(getpid(), "pagemap", O_RDONLY);
+	int clear_refs = process_open(getpid(), "clear_refs", O_WRONLY);
 	bool ok = pagemap >= 0 && clear_refs >= 0 &&
 		  bit_follows_writes(pagemap, clear_refs);
 
@@ -192,9 +182,9 @@ static void softdirty_detach(struct tracker *s)
 
 static int open_files(struct tracker *s, char *err, size_t err_bytes)
 {
-	s->pagemap = open_proc(s->target.pid, "pagemap", O_RDONLY);
+	s->pagemap = process_open(s->target.pid, "pagemap", O_RDONLY);
 	if (s->pagemap >= 0)
-		s->clear_refs = open_proc(s->target.pid, "clear_refs",
+		s->clear_refs = process_open(s->target.pid, "clear_refs",
 					  O_WRONLY);
 	if (s->pagemap < 0 || s->clear_refs < 0)
 		return set_err(err, err_bytes,

@@ -16,6 +16,7 @@
 
 #include "digest.h"
 #include "driver_xen_priv.h"
+#include "loop.h"
 #include "util.h"
 #include "xen_vif.h"
 
@@ -146,11 +147,7 @@ int xen_read_pipe(struct driver *d, int fd)
 
 void xen_close_pipe(struct driver *d)
 {
-	if (d->pipe < 0)
-		return;
-	qb_loop_poll_del(d->loop, d->pipe);
-	close(d->pipe);
-	d->pipe = -1;
+	loop_close(d->loop, &d->pipe);
 }
 
 static int begin_stream(struct driver *d)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "xen_state.h"
 
-#include <endian.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "byte_order.h"
 #include "util.h"
 
 #define MAGIC "RemusXen"
@@ -15,34 +15,6 @@
 /* Image and domain header of libxc: without them no stream begins. */
 #define HEAD_MIN 40
 
-static void put32(uint8_t *at, uint32_t v)
-{
-	v = htole32(v);
-	memcpy(at, &v, sizeof(v));
-}
-
-static void put64(uint8_t *at, uint64_t v)
-{
-	v = htole64(v);
-	memcpy(at, &v, sizeof(v));
-}
-
-static uint32_t get32(const uint8_t *at)
-{
-	uint32_t v;
-
-	memcpy(&v, at, sizeof(v));
-	return le32toh(v);
-}
-
-static uint64_t get64(const uint8_t *at)
-{
-	uint64_t v;
-
-	memcpy(&v, at, sizeof(v));
-	return le64toh(v);
-}
-
 /* ---- the device state ---- */
 
 static int pack_runs(const struct xen_image *i, struct xen_bytes *out)
@@ -51,7 +23,7 @@ static int pack_runs(const struct xen_image *i, struct xen_bytes *out)
 	int rc = 0;
 
 	for (uint32_t r = 0; r < i->nruns && rc == 0; r++) {
-		put64(first, i->runs[r]);
+		store_le64(first, i->runs[r]);
 		rc = xen_bytes_add(out, first, sizeof(first));
 	}
 	for (uint32_t r = 0; r < i->nruns && rc == 0; r++) {
@@ -74,12 +46,12 @@ int xen_state_pack(const struct xen_image *i, const char *config,
 	if (config_bytes > XEN_CONFIG_MAX)
 		return -E2BIG;
 	memcpy(fixed, MAGIC, 8);
-	put32(fixed + 8, XEN_STATE_VERSION);
-	put32(fixed + 12, i->nruns);
-	put32(fixed + 16, (uint32_t)config_bytes);
-	put32(fixed + 20, (uint32_t)i->head.bytes);
-	put32(fixed + 24, (uint32_t)i->tail.bytes);
-	put32(fixed + 28, (uint32_t)i->emulator.bytes);
+	store_le32(fixed + 8, XEN_STATE_VERSION);
+	store_le32(fixed + 12, i->nruns);
+	store_le32(fixed + 16, (uint32_t)config_bytes);
+	store_le32(fixed + 20, (uint32_t)i->head.bytes);
+	store_le32(fixed + 24, (uint32_t)i->tail.bytes);
+	store_le32(fixed + 28, (uint32_t)i->emulator.bytes);
 	out->bytes = 0;
 	rc = xen_bytes_add(out, fixed, sizeof(fixed));
 	if (rc == 0)
@@ -116,7 +88,7 @@ static int check_firsts(const struct xen_state *s)
 	if (all == NULL)
 		return -ENOMEM;
 	for (uint32_t r = 0; r < s->runs; r++) {
-		all[r] = get64(s->firsts + 8 * (size_t)r);
+		all[r] = load_le64(s->firsts + 8 * (size_t)r);
 		if (all[r] % XEN_RUN_PAGES != 0 || all[r] > STREAM_PFN_MASK)
 			rc = -EBADMSG;
 	}
@@ -147,8 +119,8 @@ static int check_emulator(const struct xen_state *s)
 	uint32_t at = 0;
 
 	while (s->emulator_bytes - at >= 8) {
-		uint32_t type = get32(s->emulator + at);
-		uint32_t length = get32(s->emulator + at + 4);
+		uint32_t type = load_le32(s->emulator + at);
+		uint32_t length = load_le32(s->emulator + at + 4);
 
 		at += 8;
 		if ((type != XL_EMULATOR_XENSTORE_DATA &&
@@ -169,13 +141,13 @@ int xen_state_parse(struct xen_state *s, const void *data, size_t bytes,
 
 	if (bytes < FIXED_BYTES || memcmp(at, MAGIC, 8) != 0)
 		return bad(err, err_bytes, "not from a Xen domain");
-	if (get32(at + 8) != XEN_STATE_VERSION)
+	if (load_le32(at + 8) != XEN_STATE_VERSION)
 		return bad(err, err_bytes, "unsupported version");
-	s->runs = get32(at + 12);
-	s->config_bytes = get32(at + 16);
-	s->head_bytes = get32(at + 20);
-	s->tail_bytes = get32(at + 24);
-	s->emulator_bytes = get32(at + 28);
+	s->runs = load_le32(at + 12);
+	s->config_bytes = load_le32(at + 16);
+	s->head_bytes = load_le32(at + 20);
+	s->tail_bytes = load_le32(at + 24);
+	s->emulator_bytes = load_le32(at + 28);
 	if (s->runs > npages / XEN_RUN_PAGES)
 		return bad(err, err_bytes, "more runs than the image has");
 	want = FIXED_BYTES + (uint64_t)s->runs * (8 + RUN_TYPE_BYTES) +
@@ -219,8 +191,8 @@ static int write_record(struct writer *w, uint32_t type)
 {
 	uint8_t record[8];
 
-	put32(record, type);
-	put32(record + 4, 0);
+	store_le32(record, type);
+	store_le32(record + 4, 0);
 	return w->out(w->ctx, record, sizeof(record));
 }
 
@@ -241,11 +213,11 @@ static int flush_batch(struct writer *w)
 
 	if (w->pfns == 0)
 		return 0;
-	put32(w->batch, XC_PAGE_DATA);
-	put32(w->batch + 4, 8 + PFN_BYTES * w->pfns +
+	store_le32(w->batch, XC_PAGE_DATA);
+	store_le32(w->batch + 4, 8 + PFN_BYTES * w->pfns +
 	      w->with * (uint32_t)REMUS_PAGE_SIZE);
-	put32(w->batch + 8, w->pfns);
-	put32(w->batch + 12, 0);
+	store_le32(w->batch + 8, w->pfns);
+	store_le32(w->batch + 12, 0);
 	rc = w->out(w->ctx, w->batch,
 		    STREAM_PAGE_HEAD + PFN_BYTES * (size_t)w->pfns);
 	while (n < w->with && rc == 0) {
@@ -266,7 +238,7 @@ static int write_page(struct writer *w, uint64_t pfn, unsigned int type,
 		      uint64_t place)
 {
 	pfn |= (uint64_t)type << 60;
-	put64(w->batch + STREAM_PAGE_HEAD + PFN_BYTES * (size_t)w->pfns, pfn);
+	store_le64(w->batch + STREAM_PAGE_HEAD + PFN_BYTES * (size_t)w->pfns, pfn);
 	w->pfns++;
 	if (stream_pfn_has_data(pfn))
 		w->place[w->with++] = place;
@@ -285,7 +257,7 @@ static bool is_wanted(const struct writer *w, uint64_t place,
 
 static int write_run(struct writer *w, const struct xen_state *s, uint32_t run)
 {
-	uint64_t first = get64(s->firsts + 8 * (size_t)run);
+	uint64_t first = load_le64(s->firsts + 8 * (size_t)run);
 	int rc = 0;
 
 	for (uint64_t n = 0; n < XEN_RUN_PAGES && rc == 0; n++) {
@@ -318,7 +290,7 @@ static int write_pages(struct writer *w, const struct xen_state *s)
 	if (o == NULL)
 		return -ENOMEM;
 	for (uint32_t r = 0; r < s->runs; r++) {
-		o[r].first = get64(s->firsts + 8 * (size_t)r);
+		o[r].first = load_le64(s->firsts + 8 * (size_t)r);
 		o[r].run = r;
 	}
 	qsort(o, s->runs, sizeof(*o), compare_ordered);

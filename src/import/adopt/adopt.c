@@ -100,13 +100,15 @@ static int try_resource(struct adopt *a)
 {
 	char path[] = "/run/remus-cib.XXXXXX";
 	int rc, fd = mkostemp(path, O_CLOEXEC);
+	struct cib c;
 
 	if (fd < 0)
 		return ADOPT_FAIL(a, -errno, "%s: %s", path, strerror(errno));
-	if (child_run(&(struct child_run){ .argv = PCMK_CIB, .out = fd }) != 0)
-		rc = ADOPT_FAIL(a, -EIO,
-				"cannot read the cluster's configuration: see 'pcs status'");
-	else
+	rc = cib_read(&c, CIB_QUERY_MS, ERR(a));
+	if (rc == 0 && xmlSaveFile(path, c.doc) < 0)
+		rc = ADOPT_FAIL(a, -EIO, "cannot write %s", path);
+	cib_free(&c);
+	if (rc == 0)
 		rc = add_resource(a, path);
 	if (rc == 0)
 		tell_objections_in(a, path);

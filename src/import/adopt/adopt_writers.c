@@ -9,7 +9,6 @@
  *
  * That QEMU has released its image locks, and must take them again to resume.  The store's locks prevent it.
  */
-#include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -125,14 +124,13 @@ static void search_loop_device(struct search *s, const char *entry)
 static int search_in(struct search *s, const char *dir,
 		     void (*search)(struct search *s, const char *entry))
 {
-	DIR *d = opendir(dir);
+	DIR_AUTO DIR *d = opendir(dir);
 	struct dirent *e;
 
 	if (d == NULL)
 		return -errno;
 	while (s->other[0] == '\0' && (e = readdir(d)) != NULL)
 		search(s, e->d_name);
-	closedir(d);
 	return 0;
 }
 

@@ -6,7 +6,6 @@
  * colocation gets the role Promoted, unless it has to bind the backup too.  A location gets no role: a ban
  * then also keeps the backup away, and a preference draws one instance to its node, whatever its score.
  */
-#include <regex.h>
 #include <stdlib.h>
 
 #include "former.h"
@@ -200,20 +199,6 @@ static const char *obstacle(const struct move *m, xmlNode *constraint)
 	return member != NULL ? set_obstacle(m, constraint, member->parent) : NULL;
 }
 
-/* An extended regular expression; a leading ! inverts it. */
-static bool pattern_matches(const char *pattern, const char *id)
-{
-	const bool inverted = pattern[0] == '!';
-	bool matches;
-	regex_t r;
-
-	if (regcomp(&r, pattern + inverted, REG_EXTENDED | REG_NOSUB) != 0)
-		return false; /* Pacemaker ignores the constraint */
-	matches = regexec(&r, id, 0, NULL, 0) == 0;
-	regfree(&r);
-	return matches != inverted;
-}
-
 static void add_indirect_obstacles(const struct move *m, struct text *lines)
 {
 	EACH_NAMING(member, m, TAG_MEMBERS)
@@ -232,7 +217,8 @@ static void add_indirect_obstacles(const struct move *m, struct text *lines)
 	{
 		const char *pattern = word(m, c, "rsc-pattern");
 
-		if (pattern_matches(pattern, m->from) != pattern_matches(pattern, m->to))
+		if (text_matches(pattern, pattern[0] == '!', m->from) !=
+		    text_matches(pattern, pattern[0] == '!', m->to))
 			text_add(
 				lines, "\n",
 				"the pattern of the constraint %s matches only one of %s and %s: make it match both or neither",

@@ -216,8 +216,8 @@ static void backing(struct libvirt *v, const struct one *o, const struct import_
 			      "guest: remove that element, or the name (qemu-img rebase -u -b '' "
 			      "%s)", o->name, path);
 	else if (in_header == 0) /* import is repeated with the saved XML, also after the merge */
-		(v->m->adopted ? import_refuse : import_changed)(
-			v->m, "%s has a backing file only in the XML: if the image is merged, remove "
+		import_add_line(v->m, v->m->adopted ? &v->m->refused : &v->m->notes, v->m->adopted ? "" : "changed: ",
+			"%s has a backing file only in the XML: if the image is merged, remove "
 			"<backingStore>; else name the file in the image, and merge that (qemu-img "
 			"rebase -u -b FILE -F FORMAT %s)", o->name, path);
 	else if (!v->m->adopted || d->readonly) /* adopt merges those of writable disks */

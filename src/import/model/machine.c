@@ -83,22 +83,12 @@ static char *format(const char *before, const char *fmt, va_list ap)
 	return all;
 }
 
-void import_left_out(struct import_machine *m, const char *fmt, ...)
+void import_add_line(struct import_machine *m, struct import_lines *lines, const char *prefix, const char *fmt, ...)
 {
 	va_list ap;
 
 	va_start(ap, fmt);
-	add(m, &m->notes, format("not carried over: ", fmt, ap));
-	va_end(ap);
-}
-
-void import_unguarded(struct import_machine *m, enum guard_kind kind, const char *fmt, ...)
-{
-	va_list ap;
-
-	m->lost_guards |= kind;
-	va_start(ap, fmt);
-	add(m, &m->unguarded, format("no longer in force: ", fmt, ap));
+	add(m, lines, format(prefix, fmt, ap));
 	va_end(ap);
 }
 
@@ -141,15 +131,6 @@ bool import_has_line(const struct import_lines *l, const char *text)
 	return false;
 }
 
-void import_needs_reboot(struct import_machine *m, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	add(m, &m->needs_reboot, format("", fmt, ap));
-	va_end(ap);
-}
-
 void import_unchanged(struct import_machine *m, const char *what, const char *value)
 {
 	struct import_lines *l = &m->notes;
@@ -163,33 +144,6 @@ void import_unchanged(struct import_machine *m, const char *what, const char *va
 		memmove(l->line + i, l->line + i + 1, (--l->n - i) * sizeof(*l->line));
 		return;
 	}
-}
-
-void import_changed(struct import_machine *m, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	add(m, &m->notes, format("changed: ", fmt, ap));
-	va_end(ap);
-}
-
-void import_refuse(struct import_machine *m, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	add(m, &m->refused, format("", fmt, ap));
-	va_end(ap);
-}
-
-void import_tuning(struct import_machine *m, const char *fmt, ...)
-{
-	va_list ap;
-
-	va_start(ap, fmt);
-	add(m, &m->tunings, format("", fmt, ap));
-	va_end(ap);
 }
 
 void import_about(struct import_machine *m, const char *text)

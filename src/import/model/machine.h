@@ -129,21 +129,18 @@ struct import_machine {
 
 void import_free(struct import_machine *m);
 
+[[gnu::format(printf, 4, 5)]] void import_add_line(struct import_machine *m, struct import_lines *lines, const char *prefix, const char *fmt, ...);
 /* "THING: reason, and what to do." */
-void import_left_out(struct import_machine *m, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
-void import_changed(struct import_machine *m, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
+#define import_left_out(m, ...) import_add_line(m, &(m)->notes, "not carried over: ", __VA_ARGS__)
+#define import_changed(m, ...) import_add_line(m, &(m)->notes, "changed: ", __VA_ARGS__)
 /* The commands refuse the VM unless they are ordered to lose this kind: import_check_guards(). */
-void import_unguarded(struct import_machine *m, enum guard_kind kind, const char *fmt, ...)
-	__attribute__((format(printf, 3, 4)));
+#define import_unguarded(m, kind, ...) \
+	((m)->lost_guards |= (kind), import_add_line(m, &(m)->unguarded, "no longer in force: ", __VA_ARGS__))
 /* The display was closed in a way that remusd lacks.  `why` follows "because it"; the first is told. */
 void import_lock_screen(struct import_machine *m, const char *why);
 bool import_has_password(const struct import_machine *m);
-void import_refuse(struct import_machine *m, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
-void import_needs_reboot(struct import_machine *m, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
+#define import_refuse(m, ...) import_add_line(m, &(m)->refused, "", __VA_ARGS__)
+#define import_needs_reboot(m, ...) import_add_line(m, &(m)->needs_reboot, "", __VA_ARGS__)
 void import_gone_cd(struct import_machine *m, const char *path);
 /* The guest would not notice what the last note says. */
 void import_last_is_unseen(struct import_machine *m);
@@ -153,8 +150,7 @@ bool import_has_line(const struct import_lines *l, const char *text);
 /* Withdraws the note that begins with "changed: WHAT VALUE:". */
 void import_unchanged(struct import_machine *m, const char *what, const char *value);
 /* Something by which the old host served the guest, and which the guest does not see. */
-void import_tuning(struct import_machine *m, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
+#define import_tuning(m, ...) import_add_line(m, &(m)->tunings, "", __VA_ARGS__)
 /* A text of the owner's, of any length and with any line ends. */
 void import_about(struct import_machine *m, const char *text);
 

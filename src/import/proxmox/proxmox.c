@@ -3,6 +3,7 @@
 #include "proxmox.h"
 
 #include <ctype.h>
+#include <curl/curl.h>
 #include <errno.h>
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -70,26 +71,14 @@ static void blanks(char *text)
 	*out = '\0';
 }
 
-/* "%0A" is a line's end: descriptions are written as URLs are. */
+/* "%0A" is a line's end: descriptions are written as URLs are.  Without memory the text stays. */
 void pve_unescape(char *text)
 {
-	char *out = text;
+	char *plain = curl_easy_unescape(nullptr, text, 0, nullptr);
 
-	for (; *text != '\0'; text++) {
-		char hex[3] = { text[0] == '%' ? text[1] : '\0', '\0', '\0' }, *end;
-		long c;
-
-		if (hex[0] != '\0')
-			hex[1] = text[2];
-		c = strtol(hex, &end, 16);
-		if (text[0] == '%' && end == hex + 2 && c != 0) {
-			*out++ = (char)c;
-			text += 2;
-		} else {
-			*out++ = *text;
-		}
-	}
-	*out = '\0';
+	if (plain != nullptr)
+		memcpy(text, plain, strlen(plain) + 1); /* it is no longer */
+	curl_free(plain);
 }
 
 /* Behind the machine there are sections: changes that wait, and snapshots. */

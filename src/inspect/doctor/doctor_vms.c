@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* doctor_vms.c - the definitions: the checks of `remusctl check` for each, and its bridges. */
-#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <sys/utsname.h>
 
 #include "command/command.h"
+#include "config_names.h"
 #include "doctor_gather.h"
 #include "host_fit.h"
 #include "inspect/standing.h"
@@ -20,34 +20,22 @@
 
 typedef void visit_fn(const struct doctor *d, const char *path, void *ctx);
 
-static int is_conf(const struct dirent *e)
-{
-	size_t len = strlen(e->d_name);
-
-	return len > 5 && strcmp(e->d_name + len - 5, ".conf") == 0;
-}
-
 /* Their number, or -errno. */
 static int each_definition(const struct doctor *d, visit_fn *visit, void *ctx)
 {
 	char path[PATH_MAX];
-	struct dirent **files;
-	int n;
 
 	doctor_step(d, d->config_dir);
-	n = scandir(d->config_dir, &files, is_conf, alphasort);
-	if (n < 0)
-		return -errno;
-	for (int i = 0; i < n; i++) {
-		snprintf(path, sizeof(path), "%s/%s", d->config_dir, files[i]->d_name);
+
+	CONFIG_NAMES(names, d->config_dir);
+
+	for (int i = 0; i < names.n; i++) {
+		snprintf(path, sizeof(path), "%s/%s.conf", d->config_dir, names.of[i]->d_name);
 		doctor_step(d, path);
-		if (strcmp(files[i]->d_name, "witness.conf") != 0 ||
-		    !standing_is_witness_file(d->config_dir, "witness"))
+		if (!standing_is_witness_file(d->config_dir, names.of[i]->d_name))
 			visit(d, path, ctx);
-		free(files[i]);
 	}
-	free(files);
-	return n;
+	return names.n;
 }
 
 bool doctor_is_self(const struct vm_node *n)

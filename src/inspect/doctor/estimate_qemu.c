@@ -20,17 +20,6 @@
 #define PAGEMAP_SWAPPED (UINT64_C(1) << 62)
 #define CMDLINE_MAX (6U << 20) /* execve(2) */
 
-/* -errno if there is none. */
-static int open_of(pid_t pid, const char *file)
-{
-	char path[64];
-	int fd;
-
-	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, file);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	return fd < 0 ? -errno : fd;
-}
-
 /* ---- which process ---- */
 
 /* Options that are separated by commas; a literal comma is doubled.  The first one may leave
@@ -59,7 +48,7 @@ static bool is_qemu(const char *program)
 static bool runs_guest(pid_t pid, const char *name)
 {
 	bool found = false, is_name = false;
-	int fd = open_of(pid, "cmdline");
+	int fd = process_open(pid, "cmdline", O_RDONLY);
 	size_t bytes;
 	char *args;
 
@@ -147,8 +136,8 @@ int estimate_qemu_open(struct estimate_qemu *q, pid_t pid, char *err, size_t err
 {
 	int rc;
 
-	*q = (struct estimate_qemu){ .mem = open_of(pid, "mem"),
-				     .pagemap = open_of(pid, "pagemap") };
+	*q = (struct estimate_qemu){ .mem = process_open(pid, "mem", O_RDONLY),
+				     .pagemap = process_open(pid, "pagemap", O_RDONLY) };
 	if (q->mem < 0 || q->pagemap < 0)
 		rc = q->mem < 0 ? q->mem : q->pagemap;
 	else

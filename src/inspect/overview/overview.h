@@ -14,15 +14,16 @@
 
 #include "command/command.h"
 #include "node/node_session.h"
-#include "node/remusd_replies.h"
+#include "command/remusd_replies.h"
 
 #define OVERVIEW_HOST_MS 1000	   /* between two reports of a host */
 #define OVERVIEW_PACEMAKER_MS 2000 /* between two of Pacemaker */
 
 /* A VM's status on one host.  It is empty if no remusd runs, or has only an `error`.  No counter is in it,
  * so a report changes only when there is news. */
-MESSAGE(vm_report, STATUS_FACTS, (INT, percent, OPTIONAL, -1, 100),
-	(COUNT, since, OPTIONAL, INT64_MAX), (LINE, error, OPTIONAL));
+MESSAGE(vm_report, STATUS_FACTS, (RECORD, gate, OPTIONAL, gate_report),
+	(INT, percent, OPTIONAL, -1, 100), (COUNT, since, OPTIONAL, INT64_MAX),
+	(LINE, error, OPTIONAL));
 MESSAGE(witness_report, (BOOL, responds, NEEDED), (LINE, why, NEEDED));
 
 /* `brief`: only whether the host responds. */

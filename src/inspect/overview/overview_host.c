@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* overview_host.c - a host's report: the operation of remus-node(8), and the process that asks for it. */
-#include <dirent.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "config_names.h"
 #include "inspect/standing.h"
 #include "node/node_files.h"
 #include "change/reconcile/reconcile.h"
@@ -20,21 +20,16 @@
 
 /* ---- on the host ---- */
 
-static int64_t now_real_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 static json_t *digest_of(const json_t *status)
 {
 	const int64_t unprotected_ms = (int64_t)remusd_status_of(status).unprotected_ms;
 	struct vm_report digest = vm_report_of(status);
 
 	digest.percent = show_percent(status);
-	digest.since = unprotected_ms > 0 ? (uint64_t)(now_real_ms() - unprotected_ms) / 1000 : 0;
+	digest.since =
+		unprotected_ms > 0 ?
+			(uint64_t)((int64_t)(now_wall_ns() / NS_PER_MS) - unprotected_ms) / 1000 :
+			0;
 	return vm_report_json(&digest);
 }
 
@@ -85,41 +80,30 @@ static int add_vm(const struct ctl *ctl, json_t *vms, json_t *witnesses)
 	return add_witnesses(ctl, witnesses) == -ENOMEM ? -ENOMEM : 0;
 }
 
-static bool names_vm(const char *config_dir, const char *file, char vm[NAME_MAX + 1])
-{
-	const char *end = strrchr(file, '.');
-
-	if (end == NULL || strcmp(end, ".conf") != 0)
-		return false;
-	snprintf(vm, NAME_MAX + 1, "%.*s", (int)(end - file), file);
-	return vm_name_ok(vm) && !standing_is_witness_file(config_dir, vm);
-}
-
 static int serve_overview(struct node_call *c, const struct overview_request *q,
 			  struct overview_reply *r)
 {
-	char vm[NAME_MAX + 1];
-	const struct ctl ctl = {
-		.config_dir = c->ctl.config_dir, .cmd = "status", .vm = vm, .timeout_ms = REMUSD_MS
-	};
-	const struct dirent *e;
+	struct ctl ctl = { .config_dir = c->ctl.config_dir,
+			   .cmd = "status",
+			   .timeout_ms = REMUSD_MS };
 	int rc = 0;
-	DIR *dir;
 
 	r->vms = message_own(r, json_object());
 	if (q->witnesses)
 		r->witnesses = message_own(r, json_object());
 	if (q->brief)
 		return 0;
-	dir = opendir(ctl.config_dir);
-	if (dir == NULL && errno == ENOENT)
-		return 0;
-	if (dir == NULL)
-		return NODE_FAIL(c, -errno, "cannot read %s: %s", ctl.config_dir, strerror(errno));
-	while (rc == 0 && (e = readdir(dir)) != NULL)
-		if (names_vm(ctl.config_dir, e->d_name, vm))
+
+	CONFIG_NAMES(names, ctl.config_dir);
+
+	if (names.n < 0 && names.n != -ENOENT)
+		return NODE_FAIL(c, names.n, "cannot read %s: %s", ctl.config_dir,
+				 strerror(-names.n));
+	for (int i = 0; rc == 0 && i < names.n; i++) {
+		ctl.vm = names.of[i]->d_name;
+		if (vm_name_ok(ctl.vm) && !standing_is_witness_file(ctl.config_dir, ctl.vm))
 			rc = add_vm(&ctl, r->vms, r->witnesses);
-	closedir(dir);
+	}
 	return rc < 0 ? NODE_FAIL(c, rc, "out of memory") : 0;
 }
 NODE_DEFINE(overview, "overview", nullptr, NODE_CLUSTER);

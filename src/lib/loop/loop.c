@@ -105,3 +105,12 @@ void loop_watch(struct loop_watch *w, int fd, int events)
 	if (events != 0 && !w->polled && !loop_timer_armed(&w->retry))
 		begin_polling(w);
 }
+
+void loop_close(qb_loop_t *loop, int *fd)
+{
+	if (*fd < 0)
+		return;
+	qb_loop_poll_del(loop, *fd);
+	close(*fd);
+	*fd = -1;
+}

@@ -34,6 +34,9 @@ int loop_soon(struct loop_soon *s);
 /* Not any more.  Harmless when nothing is due. */
 void loop_soon_cancel(struct loop_soon *s);
 
+/* Ends the polling of *fd, closes it, and sets it to -1; unless it is that already. */
+void loop_close(qb_loop_t *loop, int *fd);
+
 /* A descriptor that is polled now and then.  To begin polling needs the kernel's memory
  * (epoll_ctl(2)); without that it is tried again, so that no caller has an error to handle. */
 struct loop_watch {

@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "loop.h"
 #include "process_fd.h"
 #include "resting_timer.h"
 #include "signals.h"
@@ -196,9 +197,7 @@ static void look_at_log(void *data)
 static void forget_pidfd(struct child *c)
 {
 	loop_timer_cancel(&c->log_timer);
-	qb_loop_poll_del(c->loop, c->pidfd);
-	close(c->pidfd);
-	c->pidfd = -1;
+	loop_close(c->loop, &c->pidfd);
 }
 
 static int on_pidfd(int32_t fd, int32_t revents, void *data)

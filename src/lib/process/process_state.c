@@ -3,6 +3,7 @@
 #include "process_state.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -99,4 +100,14 @@ enum process_state process_state(pid_t pid, uint64_t *mark)
 	if (mark != NULL)
 		*mark = switches;
 	return before != 0 && before != switches ? PROCESS_BUSY : state;
+}
+
+int process_open(pid_t pid, const char *name, int flags)
+{
+	char path[64];
+	int fd;
+
+	snprintf(path, sizeof(path), "/proc/%d/%s", (int)pid, name);
+	fd = open(path, flags | O_CLOEXEC);
+	return fd < 0 ? -errno : fd;
 }

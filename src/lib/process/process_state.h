@@ -27,6 +27,8 @@ struct process_stat {
 
 /* Of one thread, or with tid 0 of the whole process.  0, or -errno; -ESRCH if it is gone. */
 int process_stat(pid_t pid, pid_t tid, struct process_stat *out);
+/* /proc/PID/NAME: a descriptor, or -errno. */
+int process_open(pid_t pid, const char *name, int flags);
 /* NULL with errno. */
 DIR *process_threads(pid_t pid);
 /* The next id in that directory, or in /proc; 0 at the end.  Threads come oldest first. */

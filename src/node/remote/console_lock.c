@@ -64,7 +64,6 @@ static bool waits_in_line(const char *path)
 
 static int await_turn(const char *path, char *err, size_t err_bytes)
 {
-	static const struct timespec pause = { .tv_nsec = 20000000 };
 	uint64_t end = now_mono_ns() + TURN_NS;
 
 	while (waits_in_line(path)) {
@@ -73,7 +72,7 @@ static int await_turn(const char *path, char *err, size_t err_bytes)
 				       "another program has the console, connected to %s: 'fuser "
 				       "%s' shows which",
 				       path, path);
-		nanosleep(&pause, NULL);
+		usleep(20 * 1000);
 	}
 	return 0;
 }

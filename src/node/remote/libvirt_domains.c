@@ -2,7 +2,6 @@
 /* libvirt_domains.c - see libvirt_domains.h. */
 #include "libvirt_domains.h"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <stdlib.h>
@@ -82,7 +81,7 @@ static int add_file(struct text_pool *p, int dir, const char *name, json_t *all)
 static int add_directory(struct text_pool *p, const char *path, json_t *all, char *err,
 			 size_t err_bytes)
 {
-	DIR *dir = opendir(path);
+	DIR_AUTO DIR *dir = opendir(path);
 	const struct dirent *e = NULL;
 	int rc = dir == NULL && errno != ENOENT ? -errno : 0;
 
@@ -92,8 +91,6 @@ static int add_directory(struct text_pool *p, const char *path, json_t *all, cha
 	if (rc < 0)
 		set_err(err, err_bytes, rc, "cannot read libvirt's domains: %s/%s: %s", path,
 			e != NULL ? e->d_name : "", strerror(-rc));
-	if (dir != NULL)
-		closedir(dir);
 	return rc;
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "byte_order.h"
 #include "discard.h"
 #include "pairing.h"
 #include "store_priv.h"
@@ -24,10 +25,7 @@ void source_free(struct link_source *x)
 
 static uint64_t row(const struct word *w, size_t i)
 {
-	uint64_t n;
-
-	memcpy(&n, w->rows + i * sizeof(n), sizeof(n));
-	return le64toh(n);
+	return load_le64(w->rows + i * sizeof(uint64_t));
 }
 
 static int put_numbers(struct link *l, uint8_t *frame, unsigned int type, struct word *w,

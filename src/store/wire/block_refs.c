@@ -6,18 +6,16 @@
 #include <errno.h>
 #include <string.h>
 
+#include "byte_order.h"
+
 static void put_word(uint8_t *at, size_t i, uint64_t n)
 {
-	n = htole64(n);
-	memcpy(at + i * sizeof(n), &n, sizeof(n));
+	store_le64(at + i * sizeof(n), n);
 }
 
 static uint64_t get_word(const uint8_t *at, size_t i)
 {
-	uint64_t n;
-
-	memcpy(&n, at + i * sizeof(n), sizeof(n));
-	return le64toh(n);
+	return load_le64(at + i * sizeof(uint64_t));
 }
 
 void block_refs_put_epoch(uint8_t *payload, uint64_t epoch)

@@ -6,6 +6,7 @@
 
 #include "env_calls.h"
 #include "last_holder.h"
+#include "util.h"
 #include "vm_internal.h"
 
 #define DESCRIPTION_BYTES 300
@@ -87,17 +88,6 @@ static const char *path_of(const struct vm *vm, uint32_t disks, bool here)
 	return "a disk";
 }
 
-static const char *time_text(uint64_t ms, char out[32])
-{
-	time_t seconds = (time_t)(ms / 1000);
-	struct tm tm;
-
-	if (ms == 0 || gmtime_r(&seconds, &tm) == NULL ||
-	    strftime(out, 32, "%Y-%m-%d %H:%M:%S UTC", &tm) == 0)
-		return "unknown";
-	return out;
-}
-
 /* "beta: 64 MiB, last change 2026-01-31 12:00:00 UTC, /srv/web.img was replaced" */
 static const char *describe(const struct vm *vm, const struct disk_summary *s, bool here,
 			    char out[DESCRIPTION_BYTES])
@@ -118,7 +108,7 @@ static const char *describe(const struct vm *vm, const struct disk_summary *s, b
 		n += snprintf(out + n, DESCRIPTION_BYTES - (size_t)n, ", in use by the guest");
 	else if (s->content != 0)
 		n += snprintf(out + n, DESCRIPTION_BYTES - (size_t)n, ", last change %s",
-			      time_text(s->written_ms, when));
+			      utc_text((time_t)(s->written_ms / 1000), when, "unknown"));
 	if (s->torn && s->condition == DISKS_CHANGED)
 		snprintf(out + n, DESCRIPTION_BYTES - (size_t)n, ", partly restored or copied");
 	else if (s->condition >= DISKS_LOST)

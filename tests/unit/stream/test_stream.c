@@ -453,7 +453,7 @@ static size_t bytes_of(const struct bytes *packed, uint8_t type)
 	size_t bytes = 0, at = STREAM_PACK_HEADER_BYTES;
 
 	while (at < packed->bytes) {
-		size_t n = stream_get32(packed->data + at + 1);
+		size_t n = load_le32(packed->data + at + 1);
 
 		if (packed->data[at] == type)
 			bytes += n;
@@ -542,7 +542,7 @@ static void state_of_any_length(void **state)
 				assert_true(n < bytes);
 				assert_int_equal(stream_state_unpack(
 					from, u, body, n, &out, &bytes), 0);
-				assert_int_equal(bytes, (size_t)stream_get16(
+				assert_int_equal(bytes, (size_t)load_le16(
 						body) + 1);
 				assert_memory_equal(out, data, bytes);
 			}
@@ -753,8 +753,8 @@ static void set_version(uint8_t *header, uint16_t version)
 	struct digest *d = digest_new();
 
 	assert_non_null(d);
-	stream_put16(header + 8, version);
-	stream_put32(header + 20, stream_checksum(d, header, 20, header, 0));
+	store_le16(header + 8, version);
+	store_le32(header + 20, stream_checksum(d, header, 20, header, 0));
 	digest_free(d);
 }
 
@@ -794,8 +794,8 @@ static void put_frame(struct bytes *b, uint8_t type, const void *body,
 
 	assert_non_null(d);
 	head[0] = type;
-	stream_put32(head + 1, (uint32_t)bytes);
-	stream_put32(head + 5, stream_checksum(d, head, 5, body, bytes));
+	store_le32(head + 1, (uint32_t)bytes);
+	store_le32(head + 5, stream_checksum(d, head, 5, body, bytes));
 	append(b, head, sizeof(head), false);
 	append(b, body, bytes, false);
 	digest_free(d);

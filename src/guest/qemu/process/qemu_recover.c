@@ -18,6 +18,7 @@
 
 #include "child.h"
 #include "line_buffer.h"
+#include "loop.h"
 #include "oom.h"
 #include "recover_policy.h"
 #include "resting_timer.h"
@@ -98,9 +99,7 @@ static void close_out(struct qemu_recover *r)
 {
 	if (r->out < 0)
 		return;
-	qb_loop_poll_del(r->s.loop, r->out);
-	close(r->out);
-	r->out = -1;
+	loop_close(r->s.loop, &r->out);
 	r->lines = LINE_BUFFER_OF(r->line);
 }
 
@@ -308,18 +307,9 @@ static void look_at_beat(struct qemu_recover *r)
 
 /* ---- the guest is let go on ---- */
 
-static void drop_stub(struct qemu_recover *r)
-{
-	if (r->stub < 0)
-		return;
-	qb_loop_poll_del(r->s.loop, r->stub);
-	close(r->stub);
-	r->stub = -1;
-}
-
 static void released(struct qemu_recover *r)
 {
-	drop_stub(r);
+	loop_close(r->s.loop, &r->stub);
 	turn_give(r->turn, TURN_RECOVERY);
 	atomic_store(&r->turn->asleep, 0);
 	atomic_store(&r->turn->beat, 0);
@@ -340,7 +330,7 @@ static int on_stub(int32_t fd, int32_t revents, void *data)
 		r->acks += text[i] == '+';
 	/* A standby that has been let run meanwhile stands again. */
 	if (n <= 0 || (r->acks >= 2 && !r->lets_run && atomic_load(&r->turn->runs) != 0)) {
-		drop_stub(r); /* again with the next tick */
+		loop_close(r->s.loop, &r->stub); /* again with the next tick */
 		r->release_ns = 0;
 	} else if (r->acks >= 2) {
 		released(r);
@@ -356,7 +346,7 @@ static void release(struct qemu_recover *r)
 	const char *words;
 	char path[PATH_MAX];
 
-	drop_stub(r);
+	loop_close(r->s.loop, &r->stub);
 	r->lets_run = atomic_load(&r->turn->runs) != 0;
 	words = r->lets_run ? "$qC#b4$D#44" : "$qC#b4$?#3f";
 	r->acks = 0;
@@ -367,7 +357,7 @@ static void release(struct qemu_recover *r)
 	if (r->stub >= 0 &&
 	    (qb_loop_poll_add(r->s.loop, QB_LOOP_HIGH, r->stub, POLLIN, r, on_stub) < 0 ||
 	     send(r->stub, words, strlen(words), MSG_NOSIGNAL) < 0))
-		drop_stub(r);
+		loop_close(r->s.loop, &r->stub);
 }
 
 /* What a dead child had, we have. */
@@ -452,7 +442,7 @@ void qemu_recover_free(struct qemu_recover *r)
 	child_leave(r->child);
 	sandbox_forget(SANDBOX_RECOVERY);
 	close_out(r);
-	drop_stub(r);
+	loop_close(r->s.loop, &r->stub);
 	munmap(r->turn, sizeof(*r->turn));
 	close(r->turn_fd);
 	free(r);

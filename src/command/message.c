@@ -3,14 +3,53 @@
 #include "message.h"
 
 #include <errno.h>
+#include <gnutls/gnutls.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "command/command.h"
-#include "config_doc.h"
 #include "text_pool.h"
 #include "util.h"
+
+json_t *base64_of(const void *data, size_t bytes)
+{
+	gnutls_datum_t in = { (unsigned char *)(uintptr_t)data, (unsigned int)bytes }, out;
+	json_t *j;
+
+	if (data == NULL)
+		return json_null();
+	if (bytes == 0)
+		return json_string("");
+	if (gnutls_base64_encode2(&in, &out) < 0)
+		return NULL;
+	j = json_stringn((const char *)out.data, out.size);
+	gnutls_free(out.data);
+	return j;
+}
+
+json_t *base64_of_text(const char *text)
+{
+	return base64_of(text, text == NULL ? 0 : strlen(text));
+}
+
+char *base64_decoded(const json_t *j, size_t *bytes)
+{
+	gnutls_datum_t in = { (unsigned char *)(uintptr_t)json_string_value(j),
+			      (unsigned int)json_string_length(j) };
+	gnutls_datum_t out = { NULL, 0 };
+	char *data;
+
+	if (in.data == NULL || (in.size > 0 && gnutls_base64_decode2(&in, &out) < 0))
+		return NULL;
+	data = calloc(1, (size_t)out.size + 1);
+	if (data != NULL && out.size > 0)
+		memcpy(data, out.data, out.size);
+	if (bytes != NULL)
+		*bytes = out.size;
+	gnutls_free(out.data);
+	return data;
+}
 
 /* NOLINTBEGIN(misc-no-recursion): as deep as the declarations, whatever the input */
 
@@ -142,7 +181,7 @@ static int read_base64(const struct reader *r, const struct message_member *m, j
 		return 0;
 	if (take(r, m, value, "s", (void *)&unused) < 0)
 		return -EBADMSG;
-	data = config_doc_unpack(value, &got.bytes);
+	data = base64_decoded(value, &got.bytes);
 	if (data == nullptr)
 		return WRONG(r, m, "is not base64");
 	got.data = message_copy(r->owner, data, got.bytes);
@@ -339,10 +378,10 @@ static json_t *value_of(const struct message_member *m, const void *at)
 	case MESSAGE_LINE:
 		return json_string(text_clean(*(const char *const *)at, clean, sizeof(clean)));
 	case MESSAGE_PACKED:
-		return config_doc_pack_text(*(const char *const *)at);
+		return base64_of_text(*(const char *const *)at);
 	case MESSAGE_BYTES:
-		return config_doc_pack(((const struct bytes *)at)->data,
-				       ((const struct bytes *)at)->bytes);
+		return base64_of(((const struct bytes *)at)->data,
+				 ((const struct bytes *)at)->bytes);
 	case MESSAGE_RECORD:
 		return message_json(m->type, at);
 	default:

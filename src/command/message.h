@@ -123,6 +123,12 @@ void message_view(const struct message_type *type, const json_t *object, void *m
 /* A new object; nullptr if message_pack() fails. */
 json_t *message_json(const struct message_type *type, const void *message);
 
+/* Bytes as a JSON string in base64, since a file need not be UTF-8.  NULL becomes null. */
+json_t *base64_of(const void *data, size_t bytes);
+json_t *base64_of_text(const char *text);
+/* From malloc(), with a NUL after it; NULL: `j` is no such string. */
+char *base64_decoded(const json_t *j, size_t *bytes);
+
 /* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names to declare */
 #define MESSAGE(name, ...)                                                             \
 	struct name {                                                                  \
@@ -180,7 +186,7 @@ json_t *message_json(const struct message_type *type, const void *message);
 #define MESSAGE_WITH_LIST(of) .type = &of##_type
 #define MESSAGE_WITH_MAP(of) .type = &of##_type
 
-/* f(of, ...) for each of up to 40 members.  A macro cannot call itself, so each scan expands one more. */
+/* f(of, ...) for each of up to 120 members.  A macro cannot call itself, so each scan expands one more. */
 #define MESSAGE_EACH(f, of, ...) __VA_OPT__(MESSAGE_SCAN(MESSAGE_FIRST(f, of, __VA_ARGS__)))
 #define MESSAGE_FIRST(f, of, member, ...)        \
 	MESSAGE_CALL(f, of, MESSAGE_OPEN member) \
@@ -189,7 +195,8 @@ json_t *message_json(const struct message_type *type, const void *message);
 #define MESSAGE_LATER ()
 #define MESSAGE_CALL(f, ...) f(__VA_ARGS__)
 #define MESSAGE_OPEN(...) __VA_ARGS__
-#define MESSAGE_SCAN(...) MESSAGE_SCAN3(MESSAGE_SCAN3(MESSAGE_SCAN3(__VA_ARGS__)))
+#define MESSAGE_SCAN(...) MESSAGE_SCAN4(MESSAGE_SCAN4(MESSAGE_SCAN4(__VA_ARGS__)))
+#define MESSAGE_SCAN4(...) MESSAGE_SCAN3(MESSAGE_SCAN3(MESSAGE_SCAN3(__VA_ARGS__)))
 #define MESSAGE_SCAN3(...) MESSAGE_SCAN2(MESSAGE_SCAN2(MESSAGE_SCAN2(__VA_ARGS__)))
 #define MESSAGE_SCAN2(...) MESSAGE_SCAN1(MESSAGE_SCAN1(MESSAGE_SCAN1(__VA_ARGS__)))
 #define MESSAGE_SCAN1(...) __VA_ARGS__
