@@ -96,6 +96,8 @@ FENCE_LIBS = fence/libfence.a $(REMUS_LIBS)
 
 sbin_PROGRAMS += fence/fence_clientprobe
 fence_fence_clientprobe_SOURCES = fence/agent/fence_clientprobe.c \
+	fence/agent/fence_site.c \
+	fence/agent/fence_site.h \
 	fence/agent/guard_run.c \
 	fence/agent/guard_run.h
 fence_fence_clientprobe_LDADD = $(FENCE_LIBS) $(CLUSTER_LIBS)

@@ -15,6 +15,7 @@
 
 #include "core_dump.h"
 #include "fence_run.h"
+#include "fence_site.h"
 #include "guard_run.h"
 #include "sandbox.h"
 #include "version.h"
@@ -27,11 +28,15 @@ static int complain(const char *err)
 	return EXIT_FAILURE;
 }
 
-static int off(struct fence_run *r)
+/* `r` is NULL in the mode site. */
+static int off(struct fence_run *r, const struct fence_options *o)
 {
 	char text[FENCE_TEXT_MAX];
-	int rc = fence_run_off(r, text, sizeof(text));
+	int rc = r == NULL ? fence_site_off(o, text, sizeof(text)) :
+			     fence_check_resources(o->plug, text, sizeof(text));
 
+	if (rc == 0 && r != NULL)
+		rc = fence_run_off(r, text, sizeof(text));
 	fputs(text, rc == 0 ? stdout : stderr);
 	return rc == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
@@ -122,7 +127,7 @@ static int act(const struct fence_options *o)
 			"remus-security(7)\n", sandbox_gaps());
 	switch (o->action) {
 	case ACTION_OFF:
-	case ACTION_REBOOT: code = off(r); break;
+	case ACTION_REBOOT: code = off(r, o); break;
 	case ACTION_STATUS: code = status(r, o); break;
 	case ACTION_MONITOR: code = monitor(r, o); break;
 	case ACTION_LIST: code = list(r, false); break;
@@ -148,7 +153,8 @@ int main(int argc, char **argv)
 			      : fence_options_stdin(&o, stdin, err,
 						    sizeof(err));
 	/* A mistyped parameter of the guard must not prevent all fencing. */
-	if (rc < 0 && argc == 1 && o.mode != MODE_REVOKE && o.action == ACTION_OFF) {
+	if (rc < 0 && argc == 1 && o.mode != MODE_REVOKE && o.mode != MODE_SITE &&
+	    o.action == ACTION_OFF) {
 		fprintf(stderr, "fence_clientprobe: %s; the default applies\n", err);
 		rc = 0;
 	}
@@ -162,6 +168,8 @@ int main(int argc, char **argv)
 		fence_options_help(stdout);
 	else if (o.action == ACTION_VERSION)
 		printf(PACKAGE_NAME " %s\n", remus_version);
+	else if (o.mode == MODE_SITE) /* its witnesses may be silent until they are needed */
+		code = o.action <= ACTION_REBOOT ? off(NULL, &o) : EXIT_SUCCESS;
 	else
 		code = o.mode == MODE_REVOKE ? act(&o) : guard_run(&o);
 	/* A list that was cut off is not one. */

@@ -56,7 +56,7 @@ static int set_action(struct fence_options *o, const struct option_key *k,
 static int set_mode(struct fence_options *o, const struct option_key *k,
 		    char *value, char *err, size_t err_bytes)
 {
-	static const char *const modes[] = { "revoke", "guard", "guard-fallback" };
+	static const char *const modes[] = { "revoke", "guard", "guard-fallback", "site" };
 
 	(void)k;
 	for (size_t i = 0; i < ARRAY_LEN(modes); i++) {
@@ -66,7 +66,7 @@ static int set_mode(struct fence_options *o, const struct option_key *k,
 		}
 	}
 	return set_err(err, err_bytes, -EINVAL,
-		       "mode must be revoke, guard or guard-fallback, not '%.64s'", value);
+		       "mode must be revoke, site, guard or guard-fallback, not '%.64s'", value);
 }
 
 static int set_node(struct fence_options *o, const struct option_key *k,
@@ -247,7 +247,8 @@ const struct option_key option_keys[] = {
 	{ "self", 's', "[node]", set_node, AT(self), .type = "string",
 	  .help = "Name of the local node; default: uname -n" },
 	{ "mode", '\0', "[mode]", set_mode, .type = "string", .fallback = "revoke",
-	  .help = "revoke: fence by revoking tickets; guard: only delay the next device of the "
+	  .help = "revoke: fence by revoking tickets; site: the same with the witnesses of each VM; "
+		  "guard: only delay the next device of the "
 		  "level; guard-fallback: the same in a later level" },
 	{ "hold", '\0', "[seconds]", set_time, AT(hold_ms), .min = 0,
 	  .max = FENCE_TIMEOUT_MS_MAX, .type = "second", .fallback = "120",
@@ -443,7 +444,7 @@ static int check_guard(const struct fence_options *o, char *err, size_t err_byte
 	if (o->action == ACTION_STATUS || o->action == ACTION_LIST ||
 	    o->action == ACTION_LIST_STATUS)
 		return set_err(err, err_bytes, -ENOTSUP,
-			       "the guard has no status and no list: set pcmk_host_list");
+			       "this mode has no status and no list: set pcmk_host_list");
 	if (wants_plug(o->action) && o->plug[0] == '\0')
 		return set_err(err, err_bytes, -EINVAL, "no node is given: set `plug'");
 	return 0;
@@ -453,7 +454,7 @@ int fence_options_check(struct fence_options *o, char *err, size_t err_bytes)
 {
 	if (o->plug[0] == '\0')
 		strcpy(o->plug, o->port[0] != '\0' ? o->port : o->nodename);
-	if (o->action == ACTION_ON && o->mode == MODE_REVOKE)
+	if (o->action == ACTION_ON && (o->mode == MODE_REVOKE || o->mode == MODE_SITE))
 		return set_err(err, err_bytes, -ENOTSUP,
 			       "'on' is not supported: a fenced node rejoins when its VMs are "
 			       "protected again");

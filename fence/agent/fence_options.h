@@ -29,7 +29,7 @@ enum fence_action {
 	ACTION_VERSION,
 };
 
-enum fence_mode { MODE_REVOKE, MODE_GUARD, MODE_GUARD_FALLBACK };
+enum fence_mode { MODE_REVOKE, MODE_GUARD, MODE_GUARD_FALLBACK, MODE_SITE };
 
 struct fence_options {
 	enum fence_mode mode;

@@ -67,13 +67,8 @@ static bool same_file(const char *a, const char *b)
 static bool serves(const struct source *s, const struct vm_config *cfg,
 		   const struct witness_list *list)
 {
-	for (unsigned int i = 0; i < list->n; i++) {
-		int at = witness_list_find(&s->list, list->witness[i].name);
-
-		if (at < 0 || strcmp(s->list.witness[at].url, list->witness[i].url) != 0)
-			return false;
-	}
-	return s->list.n == list->n && same_file(s->cfg->witness_key, cfg->witness_key) &&
+	return s->list.n == list->n && witness_list_has_all(&s->list, list) &&
+	       same_file(s->cfg->witness_key, cfg->witness_key) &&
 	       same_file(s->cfg->witness_ca, cfg->witness_ca);
 }
 

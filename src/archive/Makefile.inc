@@ -5,6 +5,8 @@ noinst_LIBRARIES += src/archive/libarchive.a
 src_archive_libarchive_a_SOURCES = \
 	src/archive/archive.h \
 	src/archive/archive_chain.c \
+	src/archive/archive_days.c \
+	src/archive/archive_days.h \
 	src/archive/archive_disk.c \
 	src/archive/archive_index.c \
 	src/archive/archive_tar.c \

@@ -31,6 +31,15 @@ src_change_libchange_a_SOURCES = \
 	src/change/remove.c \
 	src/change/remove.h \
 	src/change/restart.c \
+	src/change/site/site.h \
+	src/change/site/site_follow.c \
+	src/change/site/site_hosts.c \
+	src/change/site/site_keeper.c \
+	src/change/site/site_links.c \
+	src/change/site/site_links.h \
+	src/change/site/site_nodes.c \
+	src/change/site/site_setup.c \
+	src/change/site/site_work.h \
 	src/change/witness_calls.c \
 	src/change/witness_calls.h \
 	src/change/witness_change.c \

@@ -77,6 +77,13 @@ struct restart_result {
 [[nodiscard]] enum ctl_exit witnesses_change(const struct ctl *ctl, const char *const *word,
 					     int words, bool *has_witnesses, char *err,
 					     size_t err_bytes);
+struct witness_list;
+
+/* As witness_wish_of_site(), which it asks while it holds the locks. */
+[[nodiscard]] enum ctl_exit witnesses_follow_site(const struct ctl *ctl,
+						  const struct witness_list *site,
+						  const struct witness_list *former, char *err,
+						  size_t err_bytes);
 /* Those of the configuration, or else the nodes. */
 [[nodiscard]] enum ctl_exit witnesses_switch_on(const struct ctl *ctl, char *err, size_t err_bytes);
 

@@ -292,6 +292,8 @@ static enum ctl_exit move_from(struct move *m, const json_t *status, json_t **re
 			      m->ctl.vm);
 	if (!vm_name_ok(m->from) || !status_view(status).runs_guest)
 		return REFUSE(m, "the guest does not run: see 'remusctl status %s'", m->ctl.vm);
+	if (strcmp(m->from, m->to) != 0)
+		ctl_note_change();
 	if (m->clone[0] == '\0' && strcmp(remusd_status_of(status).peer, m->to) == 0)
 		return vm_switch_over(&m->ctl, true, result, m->err, m->err_bytes);
 	if (strcmp(m->from, m->to) != 0)

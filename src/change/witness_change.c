@@ -16,6 +16,7 @@
 #include "change.h"
 #include "command/command.h"
 #include "node/config_change.h"
+#include "site/site.h"
 #include "util.h"
 #include "witness_calls.h"
 #include "witness_cluster.h"
@@ -26,8 +27,7 @@
 
 struct run {
 	const struct ctl *ctl;
-	const char *const *word;
-	int words;
+	bool promises; /* that all witnesses work */
 	struct config_change *change;
 	struct witness_wish wish;
 	struct witness_list coming, going; /* with the nodes spelt out */
@@ -220,10 +220,13 @@ static enum ctl_exit edit(struct run *r, const struct witness_lines *l, const ch
 	return x;
 }
 
+/* Without witnesses, `arbiter` is NULL, or "operator" for a VM that is not to get the site's. */
 static enum ctl_exit step(struct run *r, const struct witness_lines *l, const char *arbiter)
 {
-	enum ctl_exit x = edit(r, l, arbiter);
+	enum ctl_exit x = edit(r, l, witness_lines_any(l) ? arbiter : NULL);
 
+	if (x == CTL_DONE && !witness_lines_any(l) && arbiter != NULL)
+		x = config_change_add(r->change, "arbiter", arbiter, r->err, r->err_bytes);
 	if (x != CTL_DONE)
 		return x;
 	x = config_change_commit(r->change, r->err, r->err_bytes);
@@ -248,8 +251,6 @@ static enum ctl_exit plan(struct run *r)
 	bool in_force = strcmp(config(r)->arbiter, "witness") == 0;
 	struct witness_list before, after;
 
-	if (witness_wish_read(&r->wish, config(r), r->word, r->words, r->err, r->err_bytes) < 0)
-		return CTL_USAGE;
 	spell_out(r, &r->wish.before, &before);
 	spell_out(r, &r->wish.after, &after);
 	if (r->wish.after.nodes && after.n < 3)
@@ -259,10 +260,7 @@ static enum ctl_exit plan(struct run *r)
 			"there, and then 'remusctl witness %s add NAME=ADDRESS'",
 			r->ctl->vm);
 	for (const struct witness_address *w = after.witness; w < after.witness + after.n; w++) {
-		int was = witness_list_find(&before, w->name);
-
-		if ((!in_force || was < 0 || strcmp(before.witness[was].url, w->url) != 0) &&
-		    !is_left_out(r, w->name))
+		if ((!in_force || !witness_list_has(&before, w)) && !is_left_out(r, w->name))
 			r->coming.witness[r->coming.n++] = *w;
 	}
 	for (unsigned int i = 0; i < before.n; i++)
@@ -300,7 +298,6 @@ static enum ctl_exit prepare(struct run *r)
 
 static enum ctl_exit switch_off(struct run *r)
 {
-	static const struct witness_lines none;
 	enum ctl_exit x = await_all(r, request(false), knows_ticket);
 
 	if (x == CTL_DONE)
@@ -309,7 +306,7 @@ static enum ctl_exit switch_off(struct run *r)
 		x = CTL_REFUSED;
 	if (x == CTL_DONE)
 		x = await_all(r, request(false), knows_ticket);
-	return x == CTL_DONE ? step(r, &none, NULL) : x;
+	return x == CTL_DONE ? step(r, &r->wish.after, site_has_majority() ? "operator" : NULL) : x;
 }
 
 static enum ctl_exit retire(struct run *r)
@@ -367,7 +364,6 @@ static int update_cluster(struct run *r)
  * promises that all of them work. */
 static enum ctl_exit check_all(struct run *r)
 {
-	bool promises = strcmp(r->word[0], "on") == 0;
 	struct witness_list all;
 	struct witness_errors e;
 
@@ -381,13 +377,13 @@ static enum ctl_exit check_all(struct run *r)
 		if (e.why[i][0] == '\0')
 			continue;
 		report_silent(r, i, e.why[i]);
-		if (promises)
+		if (r->promises)
 			return CTL_REFUSED;
 		ctl_warn("%s: %s", r->ctl->vm, r->err);
 	}
 	/* While a node is away, the holder may have taken the others' seats on purpose. */
-	return promises && r->coming.n == all.n ? await_all(r, request(false), have_come) :
-						  CTL_DONE;
+	return r->promises && r->coming.n == all.n ? await_all(r, request(false), have_come) :
+						     CTL_DONE;
 }
 
 static void forget_former(struct run *r)
@@ -401,36 +397,58 @@ static void forget_former(struct run *r)
 				 r->ctl->vm, r->going.witness[i].name, e.why[i]);
 }
 
-enum ctl_exit witnesses_change(const struct ctl *ctl, const char *const *word, int words,
-			       bool *has_witnesses, char *err, size_t err_bytes)
+static enum ctl_exit carry_out(struct run *r)
 {
-	struct run r = {
-		.ctl = ctl, .word = word, .words = words, .err = err, .err_bytes = err_bytes
-	};
-	enum ctl_exit x;
+	enum ctl_exit x = plan(r);
 
-	x = config_change_open(&r.change, ctl, err, err_bytes);
 	if (x == CTL_DONE)
-		x = plan(&r);
-	if (x == CTL_DONE)
-		x = prepare(&r);
-	if (x == CTL_DONE && witness_lines_any(&r.wish.between))
-		x = witness_lines_any(&r.wish.after) ? switch_to_wish(&r) : switch_off(&r);
-	if (x == CTL_DONE && update_cluster(&r) < 0)
+		x = prepare(r);
+	if (x == CTL_DONE && witness_lines_any(&r->wish.between))
+		x = witness_lines_any(&r->wish.after) ? switch_to_wish(r) : switch_off(r);
+	if (x == CTL_DONE && update_cluster(r) < 0)
 		x = CTL_REFUSED;
-	if (x == CTL_DONE && witness_lines_any(&r.wish.after)) {
-		r.changed = false; /* the change itself is complete */
-		x = check_all(&r);
+	if (x == CTL_DONE && witness_lines_any(&r->wish.after)) {
+		r->changed = false; /* the change itself is complete */
+		x = check_all(r);
 	}
 	if (x == CTL_DONE) {
-		err[0] = '\0';
-		forget_former(&r);
-		*has_witnesses = witness_lines_any(&r.wish.after);
-	} else if (r.changed) {
-		snprintf(err + strlen(err), err_bytes - strlen(err),
+		r->err[0] = '\0';
+		forget_former(r);
+	} else if (r->changed) {
+		snprintf(r->err + strlen(r->err), r->err_bytes - strlen(r->err),
 			 "; the change is incomplete, but safe: run the command again");
 		x = CTL_OUTCOME_UNKNOWN;
 	}
+	return x;
+}
+
+enum ctl_exit witnesses_change(const struct ctl *ctl, const char *const *word, int words,
+			       bool *has_witnesses, char *err, size_t err_bytes)
+{
+	struct run r = { .ctl = ctl,
+			 .promises = strcmp(word[0], "on") == 0,
+			 .err = err,
+			 .err_bytes = err_bytes };
+	enum ctl_exit x = config_change_open(&r.change, ctl, err, err_bytes);
+
+	if (x == CTL_DONE &&
+	    witness_wish_read(&r.wish, config(&r), word, words, err, err_bytes) < 0)
+		x = CTL_USAGE;
+	if (x == CTL_DONE)
+		x = carry_out(&r);
+	*has_witnesses = witness_lines_any(&r.wish.after);
+	config_change_close(r.change);
+	return x;
+}
+
+enum ctl_exit witnesses_follow_site(const struct ctl *ctl, const struct witness_list *site,
+				    const struct witness_list *former, char *err, size_t err_bytes)
+{
+	struct run r = { .ctl = ctl, .err = err, .err_bytes = err_bytes };
+	enum ctl_exit x = config_change_open(&r.change, ctl, err, err_bytes);
+
+	if (x == CTL_DONE && witness_wish_of_site(&r.wish, config(&r), site, former))
+		x = carry_out(&r);
 	config_change_close(r.change);
 	return x;
 }

@@ -3,53 +3,14 @@
 #include "witness_wish.h"
 
 #include <errno.h>
-#include <stdio.h>
 
-#include "config_value.h"
 #include "util.h"
 
-#define ADDRESS_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:[]/"
-
-/* NAME, NAME=HOST, NAME=HOST:PORT or NAME=URL. */
-static int read_address(struct witness_address *w, const char *word, char *err, size_t err_bytes)
-{
-	size_t n = strcspn(word, "=");
-	const char *to = word[n] == '=' ? word + n + 1 : word, *colon = strrchr(to, ':');
-
-	memset(w, 0, sizeof(*w));
-	memcpy(w->name, word, n <= VM_NAME_MAX ? n : 0);
-	if (!vm_name_ok(w->name) || *to == '\0' || strlen(to) > 200 ||
-	    to[strspn(to, ADDRESS_LETTERS)] != '\0')
-		return set_err(err, err_bytes, -EINVAL,
-			       "'%.80s' is not a witness: write NAME=ADDRESS, or nodes", word);
-	if (strstr(to, "://") != NULL)
-		snprintf(w->url, sizeof(w->url), "%s", to);
-	else if (*to != '[' && colon != strchr(to, ':'))
-		snprintf(w->url, sizeof(w->url), "http://[%s]:%d", to, WITNESS_PORT_DEFAULT);
-	else if (colon == NULL || strchr(colon, ']') != NULL)
-		snprintf(w->url, sizeof(w->url), "http://%s:%d", to, WITNESS_PORT_DEFAULT);
-	else
-		snprintf(w->url, sizeof(w->url), "http://%s", to);
-	return 0;
-}
-
-/* One of the same name gets the new address. */
 static int add(struct witness_lines *l, const char *word, char *err, size_t err_bytes)
 {
-	struct witness_address w;
-	int at;
-
-	if (strcmp(word, "nodes") == 0) {
-		l->nodes = true;
-		return 0;
-	}
-	if (read_address(&w, word, err, err_bytes) < 0)
-		return -EINVAL;
-	at = witness_list_find(&l->named, w.name);
-	if (at < 0 && l->named.n == WITNESSES_MAX)
-		return set_err(err, err_bytes, -EINVAL,
-			       "a VM has at most %d witnesses: remove one first", WITNESSES_MAX);
-	l->named.witness[at >= 0 ? (unsigned int)at : l->named.n++] = w;
+	if (strcmp(word, "nodes") != 0)
+		return witness_list_add(&l->named, word, err, err_bytes);
+	l->nodes = true;
 	return 0;
 }
 
@@ -67,6 +28,15 @@ static int drop(struct witness_lines *l, const char *word, char *err, size_t err
 	return 0;
 }
 
+static void begin(struct witness_wish *out, const struct vm_config *cfg)
+{
+	memset(out, 0, sizeof(*out));
+	out->before.nodes = cfg->node_witnesses;
+	out->before.named.n = cfg->witnesses;
+	memcpy(out->before.named.witness, cfg->witness, sizeof(cfg->witness));
+	out->between = out->before;
+}
+
 int witness_wish_read(struct witness_wish *out, const struct vm_config *cfg,
 		      const char *const *word, int words, char *err, size_t err_bytes)
 {
@@ -75,11 +45,7 @@ int witness_wish_read(struct witness_wish *out, const struct vm_config *cfg,
 	bool removes = strcmp(word[0], "remove") == 0 && words > 1;
 	int rc = 0, first_new = removes ? words : replaces ? 2 : 1;
 
-	memset(out, 0, sizeof(*out));
-	out->before.nodes = cfg->node_witnesses;
-	out->before.named.n = cfg->witnesses;
-	memcpy(out->before.named.witness, cfg->witness, sizeof(cfg->witness));
-	out->between = out->before;
+	begin(out, cfg);
 	if (strcmp(word[0], "off") == 0 && words == 1)
 		return 0;
 	if (!on && !adds && !replaces && !removes)
@@ -98,4 +64,37 @@ int witness_wish_read(struct witness_wish *out, const struct vm_config *cfg,
 			       "that would leave no witness: use 'remusctl witness %s off'",
 			       cfg->name);
 	return rc;
+}
+
+static bool follows_site(const struct witness_wish *w, const struct vm_config *cfg,
+			 const struct witness_list *former)
+{
+	const struct witness_list *has = &w->before.named, *site = &w->after.named;
+
+	if (cfg->shared || cfg->witness_key != nullptr || cfg->witness_ca != nullptr)
+		return false;
+	if (!witness_lines_any(&w->before))
+		return config_lines_find(&cfg->lines, 0, "arbiter") == cfg->lines.count;
+	if (!w->before.nodes)
+		return false;
+	if (has->n == site->n && witness_list_has_all(has, site))
+		return strcmp(cfg->arbiter, "both") == 0; /* the change was interrupted */
+	for (unsigned int i = 0; former != nullptr && i < has->n; i++)
+		if (!witness_list_has(former, &has->witness[i]) &&
+		    !witness_list_has(site, &has->witness[i]))
+			return false;
+	return former != nullptr;
+}
+
+bool witness_wish_of_site(struct witness_wish *out, const struct vm_config *cfg,
+			  const struct witness_list *site, const struct witness_list *former)
+{
+	struct witness_list *between = &out->between.named;
+
+	begin(out, cfg);
+	out->between = out->after = (struct witness_lines){ .nodes = true, .named = *site };
+	for (unsigned int i = 0; i < cfg->witnesses && between->n < WITNESSES_MAX; i++)
+		if (witness_list_find(between, cfg->witness[i].name) < 0)
+			between->witness[between->n++] = cfg->witness[i];
+	return follows_site(out, cfg, former);
 }

@@ -24,4 +24,10 @@ static inline bool witness_lines_any(const struct witness_lines *l)
 int witness_wish_read(struct witness_wish *out, const struct vm_config *cfg,
 		      const char *const *word, int words, char *err, size_t err_bytes);
 
+/* The wish that gives the VM the nodes and the site's witnesses.  False: it has them, or its file says
+ * otherwise.  `former` are those of the site until now, or NULL. */
+[[nodiscard]] bool witness_wish_of_site(struct witness_wish *out, const struct vm_config *cfg,
+					const struct witness_list *site,
+					const struct witness_list *former);
+
 #endif

@@ -103,8 +103,12 @@ src_cluster_libcluster_a_SOURCES = \
 	src/cluster/admin/cluster_guard.c \
 	src/cluster/admin/cluster_guard.h \
 	src/cluster/admin/cluster_resource.c \
+	src/cluster/admin/cluster_silence.c \
+	src/cluster/admin/cluster_silence.h \
 	src/cluster/admin/cluster_tool.c \
 	src/cluster/admin/cluster_tool.h \
 	src/cluster/admin/cluster_view.c \
 	src/cluster/admin/cluster_view.h \
+	src/cluster/admin/site_settings.c \
+	src/cluster/admin/site_settings.h \
 	src/cluster/admin/view_marker.h

@@ -40,6 +40,18 @@ const struct listener *ctl_listener(void)
 	return &listener;
 }
 
+static bool has_changed;
+
+void ctl_note_change(void)
+{
+	has_changed = true;
+}
+
+bool ctl_has_changed(void)
+{
+	return has_changed;
+}
+
 void ctl_tell(enum news kind, const char *format, ...)
 {
 	char line[8192], clean[sizeof(line)];
@@ -48,6 +60,7 @@ void ctl_tell(enum news kind, const char *format, ...)
 	va_start(ap, format);
 	vsnprintf(line, sizeof(line), format, ap);
 	va_end(ap);
+	has_changed |= kind == NEWS_CHANGE;
 	listener.hear(kind, text_clean(line, clean, sizeof(clean)));
 }
 

@@ -73,6 +73,9 @@ const struct listener *ctl_listener(void);
 
 void ctl_tell(enum news kind, const char *format, ...) __attribute__((format(printf, 2, 3)));
 #define ctl_warn(...) ctl_tell(NEWS_WARNING, __VA_ARGS__)
+/* This process has changed something.  Each NEWS_CHANGE counts too. */
+void ctl_note_change(void);
+bool ctl_has_changed(void);
 void ctl_tell_copy(const char *verb, const char *name, uint64_t at, uint64_t bytes);
 void ctl_tell_sync(const json_t *status);
 void ctl_end_progress(void);

@@ -31,6 +31,8 @@
 
 #define PCMK_PROPERTIES "crm_attribute", "--type", "crm_config", "--set-name", "remus"
 #define PCMK_SET_PROPERTY(name, value) ARGS(PCMK_PROPERTIES, "--name", name, "--update", value)
+#define PCMK_SET_OPTION(name, value) \
+	ARGS("crm_attribute", "--name", name, "--update", value) /* Pacemaker's */
 #define PCMK_DELETE_PROPERTY(name) ARGS(PCMK_PROPERTIES, "--delete", "--name", name)
 
 /* ---- node attributes.  A NULL value deletes; a private one stays out of the CIB. ---- */
@@ -68,6 +70,8 @@
 	ARGS("crm_resource", "--resource", id, "--force", "--meta",               \
 	     (value) != nullptr ? "--set-parameter" : "--delete-parameter", name, \
 	     PCMK_OPTION("--parameter-value", value))
+#define PCMK_SET_PARAMETER(id, name, value) \
+	ARGS("crm_resource", "--resource", id, "--set-parameter", name, "--parameter-value", value)
 #define PCMK_REFRESH(id, node) ARGS("crm_resource", "--refresh", "--resource", id, "--node", node)
 #define PCMK_REFRESH_EVERYWHERE(id) ARGS("crm_resource", "--refresh", "--resource", id)
 /* Not the group or clone that it is in. */

@@ -41,7 +41,7 @@ static const struct key keys[] = {
 	  .fallback = "3" },
 	{ "verify", .kind = &kind_verify, .fallback = "7d" },
 	{ "verify_rate", .kind = &kind_verify_rate, .fallback = "32M" },
-	{ "archive_dir", &kind_path, AT(archive_dir) },
+	{ "archive_dir", &kind_path_or_none, AT(archive_dir) },
 	{ "archive_plan", .kind = &kind_archive_plan },
 	{ "accel", &kind_accel, AT(accel), .fallback = "auto" },
 	{ "mac", .kind = &kind_mac },

@@ -409,6 +409,12 @@ static bool show_u32_auto(const struct vm_config *c, const struct key *k, unsign
 
 /* ---- the table ---- */
 
+static int set_path_or_none(struct parse *p, const struct key *k, char *value)
+{
+	return strcasecmp(config_uncomment(strdupa(value)), "none") == 0 ? 0 : set_path(p, k, value);
+}
+
+const struct kind kind_path_or_none = { set_path_or_none, show_text, .letter = true };
 const struct kind kind_append = { set_append, show_letter, .letter = true };
 const struct kind kind_path = { set_path, show_text, .letter = true };
 const struct kind kind_program = { set_program, show_text, .letter = true };

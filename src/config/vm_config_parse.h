@@ -64,7 +64,7 @@ struct key {
 	unsigned int times; /* it may be given so often; 0: once */
 };
 
-extern const struct kind kind_name, kind_machine, kind_append, kind_path, kind_program,
+extern const struct kind kind_name, kind_machine, kind_append, kind_path, kind_path_or_none, kind_program,
 	kind_cpu, kind_choice, kind_accel, kind_compression, kind_either, kind_u32,
 	kind_time, kind_interval, kind_size, kind_mac, kind_ifname, kind_group, kind_node, kind_pair,
 	kind_witness, kind_args, kind_command, kind_disk, kind_new_disk, kind_nic, kind_console,

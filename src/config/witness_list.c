@@ -22,6 +22,60 @@ int witness_list_find(const struct witness_list *l, const char *name)
 	return -1;
 }
 
+#define ADDRESS_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.:[]/"
+
+static int read_address(struct witness_address *w, const char *word, char *err, size_t err_bytes)
+{
+	size_t n = strcspn(word, "=");
+	const char *to = word[n] == '=' ? word + n + 1 : word, *colon = strrchr(to, ':');
+
+	memset(w, 0, sizeof(*w));
+	memcpy(w->name, word, n <= VM_NAME_MAX ? n : 0);
+	if (!vm_name_ok(w->name) || *to == '\0' || strlen(to) > 200 ||
+	    to[strspn(to, ADDRESS_LETTERS)] != '\0')
+		return set_err(err, err_bytes, -EINVAL,
+			       "'%.80s' is not a witness: write NAME=ADDRESS, or nodes", word);
+	if (strstr(to, "://") != NULL)
+		snprintf(w->url, sizeof(w->url), "%s", to);
+	else if (*to != '[' && colon != strchr(to, ':'))
+		snprintf(w->url, sizeof(w->url), "http://[%s]:%d", to, WITNESS_PORT_DEFAULT);
+	else if (colon == NULL || strchr(colon, ']') != NULL)
+		snprintf(w->url, sizeof(w->url), "http://%s:%d", to, WITNESS_PORT_DEFAULT);
+	else
+		snprintf(w->url, sizeof(w->url), "http://%s", to);
+	return 0;
+}
+
+int witness_list_add(struct witness_list *l, const char *word, char *err, size_t err_bytes)
+{
+	struct witness_address w;
+	int at;
+
+	if (read_address(&w, word, err, err_bytes) < 0)
+		return -EINVAL;
+	at = witness_list_find(l, w.name);
+	if (at < 0 && l->n == WITNESSES_MAX)
+		return set_err(err, err_bytes, -EINVAL,
+			       "a VM has at most %d witnesses: remove one first", WITNESSES_MAX);
+	l->witness[at >= 0 ? (unsigned int)at : l->n++] = w;
+	return 0;
+}
+
+bool witness_list_has(const struct witness_list *l, const struct witness_address *w)
+{
+	const int at = witness_list_find(l, w->name);
+
+	return at >= 0 && strcmp(l->witness[at].url, w->url) == 0;
+}
+
+bool witness_list_has_all(const struct witness_list *l, const struct witness_list *part)
+{
+	for (unsigned int i = 0; i < part->n; i++)
+		if (!witness_list_has(l, &part->witness[i]))
+			return false;
+	return true;
+}
+
 static void add_route(struct witness_address *w, const char *host)
 {
 	bool v6 = strchr(host, ':') != NULL;

@@ -25,6 +25,12 @@ void witness_list_make(struct witness_list *out, const struct vm_config *cfg,
 void witness_list_read(struct witness_list *out, const struct vm_config *cfg, const char *self);
 /* The index, or -1. */
 int witness_list_find(const struct witness_list *l, const char *name);
+/* By name and URL. */
+bool witness_list_has(const struct witness_list *l, const struct witness_address *w);
+bool witness_list_has_all(const struct witness_list *l, const struct witness_list *part);
+/* Of NAME, NAME=HOST, NAME=HOST:PORT or NAME=URL.  One of the same name gets the new address.  0, or -EINVAL
+ * with a line. */
+int witness_list_add(struct witness_list *l, const char *word, char *err, size_t err_bytes);
 
 /* As key_file_read().  Without `path` it reads WITNESS_KEY_FILE; if that is missing, the key is
  * derived from a secret that the nodes share, which cannot be computed from it. */

@@ -28,6 +28,7 @@ src_remusctl_SOURCES = \
 	src/ctl/remusctl_resize.c \
 	src/ctl/remusctl_screen.c \
 	src/ctl/remusctl_serve.c \
+	src/ctl/remusctl_site.c \
 	src/ctl/remusctl_shell.c \
 	src/ctl/remusctl_verify.c \
 	src/ctl/remusctl_where.c \

@@ -44,9 +44,12 @@ struct command_line {
 	const char *lose;	/* adopt: kinds of security settings that may be lost; NULL */
 	bool verbose;		/* adopt: all notes */
 	bool background;	/* serve */
+	bool reset_witness;	/* site */
 	bool witness_key;	/* reconcile: only fetch that */
 	const char *to;		/* move: a node; export: "libvirt"; NULL: not given */
 	unsigned int count;	/* top: screens before it ends; 0: no end */
+	unsigned int takes;	/* of the command */
+	bool is_dry_run;
 	char **more; /* words after the VM's name */
 	int n_more;
 };
@@ -63,6 +66,8 @@ enum {
 	FROM_SPARE = 16,   /* on a spare node it is for the node that runs the guest */
 	FROM_BACKUP = 32,  /* so it is on the backup */
 	SHOWS_NODE = 64,   /* but its output for scripts is this node's, without --cluster */
+	CHANGES = 128,	   /* whenever it succeeds */
+	MAY_CHANGE = 256,  /* as ctl_has_changed() says */
 };
 
 struct ctl_command {
@@ -118,6 +123,7 @@ enum ctl_exit ctl_run(struct ctl *ctl, const struct ctl_command *cmd, char *err,
 
 /* From now on the rooms' news are printed. */
 void ctl_print_news(void);
+/* An object gets the member "changed", if the command is one that can change something. */
 void ctl_print_json(const json_t *j);
 void ctl_print_new(json_t *j); /* and frees it */
 void ctl_print_names(const json_t *names); /* " a, b" */
@@ -166,6 +172,7 @@ enum ctl_exit ctl_source(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_apply(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_edit(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_alert(const struct ctl *ctl, char *err, size_t err_bytes);
+enum ctl_exit ctl_site(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_reconcile(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_console(const struct ctl *ctl, char *err, size_t err_bytes);
 enum ctl_exit ctl_resize(const struct ctl *ctl, char *err, size_t err_bytes);

@@ -6,6 +6,7 @@
 #include "archive/restore/restore.h"
 #include "archive/schedule/schedule.h"
 #include "archive/snapshot_take.h"
+#include "change/site/site.h"
 #include "remusctl.h"
 #include "util.h"
 
@@ -36,8 +37,8 @@ static void print_snapshot(const struct ctl *ctl, const struct snapshot_args *ar
 static void print_snapshot_json(const struct ctl *, const struct snapshot_args *args,
 				const struct snapshot_result *r)
 {
-	json_t *j = json_pack("{s:b, s:I, s:b, s:o*}", "ok", 1, "time", (json_int_t)r->time,
-			      "current", r->current, "quiesced",
+	json_t *j = json_pack("{s:b, s:b, s:I, s:b, s:o*}", "ok", 1, "changed", 1, "time",
+			      (json_int_t)r->time, "current", r->current, "quiesced",
 			      args->quiesce ? json_true() : nullptr);
 
 	(void)json_dumpf(j, stdout,
@@ -102,7 +103,9 @@ static enum ctl_exit change_schedule(const struct ctl *ctl, char *err, size_t er
 					    .dir = names_dir ? cli.more[0] : nullptr,
 					    .setting = cli.more + names_dir,
 					    .settings = cli.n_more - names_dir };
-	const enum ctl_exit x = schedule_change(ctl, &args, err, err_bytes);
+	const enum ctl_exit x = args.off && site_has_schedule() ?
+					site_leave_schedule(ctl, err, err_bytes) :
+					schedule_change(ctl, &args, err, err_bytes);
 
 	return x == CTL_DONE ? show_schedule(ctl, "done: ", err, err_bytes) : x;
 }
@@ -127,7 +130,7 @@ enum ctl_exit ctl_schedule(const struct ctl *ctl, char *err, size_t err_bytes)
 static void print_done(const struct ctl *ctl)
 {
 	if (cli.json)
-		puts("{\"ok\": true}");
+		puts("{\"ok\": true, \"changed\": true}");
 	else
 		printf("%s: %s: done: the other nodes' disks will be overwritten by these\n",
 		       ctl->vm, ctl->cmd);
@@ -146,7 +149,8 @@ static void print_result(const struct restore *r)
 	if (cli.json) {
 		fputs("{\"ok\": true, \"disks\": ", stdout);
 		(void)json_dumpf(r->plan, stdout, 0); /* main() reports an error */
-		puts(ctl->dry_run ? ", \"dry_run\": true}" : "}");
+		puts(ctl->dry_run ? ", \"changed\": false, \"dry_run\": true}" :
+				    ", \"changed\": true}");
 		return;
 	}
 	if (ctl->dry_run || r->cfg == NULL || r->remote != NULL)

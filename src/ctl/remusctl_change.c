@@ -249,6 +249,20 @@ enum ctl_exit ctl_report_protected(const struct ctl *ctl, enum ctl_exit x, json_
 	return x;
 }
 
+/* The command itself reports a remusd that does not answer. */
+static void note_protection_change(const struct ctl *ctl)
+{
+	json_t *status = nullptr;
+	char ignored[8];
+	const bool answers = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &status, ignored,
+					 sizeof(ignored)) == CTL_DONE;
+	const struct status_view v = status_view(status);
+
+	if (!answers || (cli.off ? !v.protection_off : v.protection_off || !v.link_up))
+		ctl_note_change();
+	json_decref(status);
+}
+
 enum ctl_exit ctl_protect(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	json_t *status = nullptr;
@@ -256,6 +270,8 @@ enum ctl_exit ctl_protect(const struct ctl *ctl, char *err, size_t err_bytes)
 
 	if (cli.off && cli.on)
 		return set_err(err, err_bytes, CTL_USAGE, "use --off or --on, not both");
+	if (cli.json)
+		note_protection_change(ctl);
 	if (!cli.off)
 		return ctl_action(ctl, err, err_bytes);
 	x = protection_switch_off(ctl, &status, err, err_bytes);
@@ -275,6 +291,8 @@ enum ctl_exit ctl_move(const struct ctl *ctl, char *err, size_t err_bytes)
 					vm_move_to(ctl, cli.to, &result, err, err_bytes) :
 					vm_switch_over(ctl, cli.wait, &result, err, err_bytes);
 
+	if (cli.to == nullptr)
+		ctl_note_change();
 	if (cli.to != nullptr || cli.wait)
 		return ctl_report_protected(ctl, x, result);
 	if (x == CTL_DONE && cli.json)

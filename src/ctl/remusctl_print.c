@@ -26,8 +26,16 @@ void ctl_print_news(void)
 
 void ctl_print_json(const json_t *j)
 {
-	json_dumpf(j, stdout, JSON_INDENT(2));
+	json_t *all = json_deep_copy(j);
+
+	if ((cli.takes & (CHANGES | MAY_CHANGE)) != 0 && json_is_object(all) &&
+	    json_object_get(all, "changed") == NULL)
+		json_object_set_new(all, "changed",
+				    json_boolean(!cli.is_dry_run && ((cli.takes & CHANGES) != 0 ||
+								     ctl_has_changed())));
+	json_dumpf(all != NULL ? all : j, stdout, JSON_INDENT(2));
 	putchar('\n');
+	json_decref(all);
 }
 
 void ctl_print_new(json_t *j)

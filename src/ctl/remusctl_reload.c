@@ -76,6 +76,8 @@ enum ctl_exit ctl_reload(const struct ctl *ctl, char *err, size_t err_bytes)
 		ctl_request(ctl, json_pack("{s:s}", "cmd", "reload"), &reply, err, err_bytes);
 	const json_t *changes = json_object_get(reply, "changes");
 
+	if (json_array_size(changes) > 0)
+		ctl_note_change();
 	if (x == CTL_DONE && cli.json) {
 		ctl_print_json(reply);
 	} else if (x == CTL_DONE) {

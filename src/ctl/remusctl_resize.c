@@ -41,6 +41,8 @@ enum ctl_exit ctl_resize(const struct ctl *ctl, char *err, size_t err_bytes)
 			json_pack("{s:s, s:I, s:b, s:s*}", "cmd", "resize", "bytes",
 				  (json_int_t)bytes, "more", more, "disk", cli.disk),
 			&reply, err, err_bytes);
+	if (remusd_reply_of(reply).bytes != remusd_reply_of(reply).bytes_before)
+		ctl_note_change();
 	if (x == CTL_DONE && cli.json)
 		ctl_print_json(reply);
 	else if (x == CTL_DONE)

@@ -122,6 +122,8 @@ enum ctl_exit ctl_verify(const struct ctl *ctl, char *err, size_t err_bytes)
 
 	if (x != CTL_DONE && x != CTL_REPAIRED)
 		return x;
+	if (x == CTL_REPAIRED)
+		ctl_note_change();
 	show_bytes((double)s.total_bytes, total, sizeof(total));
 	if (cli.json)
 		ctl_print_new(json_pack("{s:b, s:o}", "ok", 1, "verify", verify_to_json(&s)));

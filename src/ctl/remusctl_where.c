@@ -48,6 +48,8 @@ enum ctl_exit ctl_run(struct ctl *ctl, const struct ctl_command *cmd, char *err,
 	char unreached[512] = "";
 	enum ctl_exit x;
 
+	cli.takes = cmd->takes;
+	cli.is_dry_run = ctl->dry_run;
 	if (ctl->vm == NULL || of_node)
 		return cmd->run(ctl, err, err_bytes);
 	if ((cli.cluster || is_for_primary(ctl, cmd->takes)) &&

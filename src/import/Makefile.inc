@@ -78,6 +78,7 @@ src_import_libimport_a_SOURCES += \
 	src/import/adopt/adopt_rivals.c \
 	src/import/adopt/adopt_source.c \
 	src/import/adopt/adopt_switch.c \
+	src/import/adopt/site_restore.c \
 	src/import/adopt/adopt_writers.c \
 	src/import/adopt/adopt_xen.c \
 	src/import/adopt/former.c \

@@ -17,6 +17,10 @@ struct adopt_args {
 [[nodiscard]] enum ctl_exit vm_adopt(const struct ctl *ctl, const struct adopt_args *args,
 				     json_t **result, char *err, size_t err_bytes);
 
+/* Restores and adopts each VM that has an archive in `dir`, and that the cluster lacks; or these `n`. */
+[[nodiscard]] enum ctl_exit site_restore(const struct ctl *ctl, const char *dir, char *const *names,
+					 int n, char *err, size_t err_bytes);
+
 /* The XML of a VM that is off, from malloc().  `for_libvirt`: as vm_hand_back() would define it. */
 [[nodiscard]] enum ctl_exit vm_export(const struct ctl *ctl, bool for_libvirt, char **xml,
 				      char *err, size_t err_bytes);

@@ -186,7 +186,8 @@ static bool is_guarded(const struct judge *j, const char *key, const char *value
 	if (is_among(key, judged_as_paths) || is_among(key, not_of_this_host))
 		return false;
 	if (strcmp(key, "archive_dir") == 0) /* the directory may hang, so it is asked last */
-		return !has_line(j, key, value) && !has_schedule_marker(j->wanted);
+		return j->wanted->archive_dir != NULL && !has_line(j, key, value) &&
+		       !has_schedule_marker(j->wanted);
 	if (strcmp(key, "display") == 0) /* VNC has at most a weak password */
 		return j->wanted->display != NULL &&
 		       strncmp(j->wanted->display, "127.0.0.1:", 10) != 0 &&

@@ -330,6 +330,8 @@ enum ctl_exit node_group_install(struct node_group *g, const struct node_change 
 		x = commit_all(g, id, err, err_bytes);
 	if (x != CTL_DONE)
 		return x;
+	if (changes)
+		ctl_note_change();
 	x = reload_all(g, c->restart, why, sizeof(why));
 	if (changes)
 		forget_all(g);

@@ -3,6 +3,7 @@
  * serve.c - remus-node(8).
  *
  *	listener ─┬─ a process for each connection ── TLS, unprivileged
+ *	          ├─ a process that gives the VMs the site's settings
  *	          '─ a process that settles interrupted changes, while there are any
  *
  * The listener reads neither the network nor a key, so a connection's processes know one key.
@@ -26,7 +27,9 @@
 #include <unistd.h>
 
 #include "admission.h"
+#include "alert_send.h"
 #include "background.h"
+#include "change/site/site.h"
 #include "child_run.h"
 #include "cluster_key.h"
 #include "config_value.h"
@@ -65,6 +68,8 @@ struct server {
 	unsigned int unlogged;
 	pid_t settler;
 	uint64_t settle_at_ms;
+	pid_t site_pid;
+	struct site_keeper site;
 };
 
 /* False: the other side was first. */
@@ -216,7 +221,8 @@ static unsigned int each_change(const struct ctl *ctl, bool act)
 
 /* ---- the listener ---- */
 
-/* A connection, or without a host the interrupted changes. */
+enum { FOR_CHANGES = -1, FOR_SITE = -2 }; /* in place of a connection's place */
+
 struct work {
 	const struct server *server;
 	int place, fd;
@@ -236,6 +242,8 @@ static int work(void *ctx)
 	}
 	if (w->host != NULL)
 		serve_connection(w->server, w->place, w->fd, w->host);
+	else if (w->place == FOR_SITE)
+		return !site_keep(w->server->ctl);
 	else
 		(void)each_change(w->server->ctl, true);
 	return 0;
@@ -266,9 +274,14 @@ static void free_place(struct server *s, int place)
 
 static void reap(struct server *s)
 {
+	int status;
 	pid_t pid;
 
-	while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
+	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+		if (pid == s->site_pid) {
+			s->site_pid = 0;
+			site_keeper_ended(&s->site, status == 0);
+		}
 		if (pid == s->settler)
 			s->settler = 0;
 		for (int i = 0; i < CONNECTIONS_MAX; i++)
@@ -344,7 +357,16 @@ static void start_settler(struct server *s)
 		return;
 	s->settle_at_ms = now_boot_ms() + SETTLE_EVERY_MS;
 	if (each_change(s->ctl, false) > 0)
-		s->settler = start_child(s, -1, -1, NULL);
+		s->settler = start_child(s, FOR_CHANGES, -1, NULL);
+}
+
+static void start_site_keeper(struct server *s)
+{
+	if (s->site_pid > 0 || !site_keeper_is_due(&s->site, s->ctl->config_dir))
+		return;
+	s->site_pid = start_child(s, FOR_SITE, -1, NULL);
+	if (s->site_pid < 0)
+		site_keeper_ended(&s->site, false);
 }
 
 /* On all addresses: those of the VMs' node lines change, and a new VM has none here yet. */
@@ -402,6 +424,7 @@ static enum ctl_exit serve(const struct ctl *ctl, int parent, char *err, size_t 
 		bool called;
 
 		start_settler(&s);
+		start_site_keeper(&s);
 		called = poll(&p, 1, SETTLE_EVERY_MS) > 0;
 		reap(&s);
 		if (called)
@@ -432,6 +455,8 @@ int main(int argc, char **argv)
 	enum ctl_exit x;
 	int parent = -1;
 
+	if (argc == 3 && strcmp(argv[1], "alert") == 0 && strcmp(argv[2], "post") == 0)
+		alert_post(); /* alert_send() executes its caller's program */
 	for (int option; (option = getopt_long(argc, argv, "hV", options, nullptr)) != -1;) {
 		if (option == 'C')
 			ctl.config_dir = optarg;

@@ -17,6 +17,7 @@ UNIT_TESTS = \
 	tests/unit/config/test_config_devices \
 	tests/unit/cluster/test_cluster_constraints \
 	tests/unit/cluster/test_cluster_fencing \
+	tests/unit/cluster/test_site \
 	tests/unit/cluster/test_agent_steps \
 	tests/unit/cluster/test_cluster_schedule \
 	tests/unit/cluster/test_cluster_view \
@@ -260,6 +261,9 @@ tests_unit_cluster_test_cluster_constraints_SOURCES = tests/unit/cluster/test_cl
 tests_unit_cluster_test_cluster_constraints_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
 tests_unit_cluster_test_cluster_fencing_SOURCES = tests/unit/cluster/test_cluster_fencing.c
 tests_unit_cluster_test_cluster_fencing_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
+
+tests_unit_cluster_test_site_SOURCES = tests/unit/cluster/test_site.c
+tests_unit_cluster_test_site_LDADD = $(CHANGE_LIBS) $(CMOCKA_LIBS)
 
 tests_unit_cluster_test_agent_steps_SOURCES = tests/unit/cluster/test_agent_steps.c \
 	src/cluster/agent/agent_host.c src/cluster/agent/agent_host_process.c

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "archive/archive.h"
+#include "archive/archive_days.h"
 #include "child_run.h"
 #include "disk_image.h"
 #include "read_file.h"
@@ -201,6 +202,33 @@ static int find_in_archive(struct restore *r, const char *path, struct restore_i
 	return 0;
 }
 
+static bool has_images(const struct restore *r, const char *dir)
+{
+	char path[PATH_MAX];
+
+	for (int i = 0; i < VM_DISKS_MAX; i++)
+		if (snprintf(path, sizeof(path), "%s/%s.disk%d", dir, r->ctl->vm, i) < PATH_MAX &&
+		    access(path, F_OK) == 0)
+			return true;
+	return false;
+}
+
+/* A schedule's directory stands for the VM's newest archive in it. */
+static int find_in_schedule(struct restore *r, struct restore_input *in)
+{
+	json_t *newest = json_object();
+	const int rc = archive_find_newest(in->dir, newest, ERR(r));
+	const char *found = json_string_value(json_object_get(newest, r->ctl->vm));
+
+	if (rc == 0 && found != NULL) {
+		in->kind = INPUT_ARCHIVE;
+		snprintf(in->dir, sizeof(in->dir), "%s", found);
+		ctl_tell(NEWS_ASIDE, "%s: the newest archive is %s", r->ctl->vm, found);
+	}
+	json_decref(newest);
+	return rc;
+}
+
 int restore_input_find(struct restore *r, struct restore_input *in)
 {
 	const char *path = r->args.input;
@@ -214,7 +242,10 @@ int restore_input_find(struct restore *r, struct restore_input *in)
 	if (stat(path, &st) == 0 && S_ISDIR(st.st_mode)) {
 		in->kind = archive_is(path) ? INPUT_ARCHIVE : INPUT_DIRECTORY;
 		snprintf(in->dir, sizeof(in->dir), "%s", path);
-		return check_not_cut(r, path);
+		rc = check_not_cut(r, path);
+		return rc < 0 || in->kind == INPUT_ARCHIVE || has_images(r, path) ?
+			       rc :
+			       find_in_schedule(r, in);
 	}
 	in->kind = INPUT_ARCHIVE;
 	rc = find_in_archive(r, path, in);

@@ -102,6 +102,7 @@ struct node_plan {
 	unsigned int n, former[VM_NODES_MAX];
 	struct vm_node node[VM_NODES_MAX];
 	const char *self;
+	const char *source; /* in the place of one that has lost the disks; or NULL */
 };
 
 int reconcile_plan_nodes(struct reconcile *r, const struct vm_config *cfg, struct node_plan *plan);

@@ -235,11 +235,13 @@ int reconcile_rewrite(struct reconcile *r, const struct config_doc *from,
 	if (cfg != NULL && !has_nodes(cfg, plan)) {
 		take_nodes(&text, cfg, plan);
 		if (cfg->source != NULL && index_of(plan->node, plan->n, cfg->source) < 0)
-			take(&text, "", "source"); /* it matters only until the guest has run */
+			take(&text, "", "source");
 		if (index_of(plan->node, plan->n, cfg->node[0].name) < 0 ||
 		    index_of(plan->node, plan->n, cfg->node[1].name) < 0)
 			take(&text, "", "pair");
 	}
+	if (cfg != NULL && cfg->source != NULL && plan->source != NULL)
+		take(&text, R_TEXT(r, "source = %s", plan->source), "source");
 	if (from->text != NULL && text == NULL)
 		return R_FAIL(r, "out of memory");
 	return config_doc_set(to, r->ctl.vm, R_TEXT(r, "%s/%s.conf", r->ctl.config_dir, r->ctl.vm),

@@ -37,6 +37,7 @@ static int prepare_member(struct job *j, struct node_member *m)
 	struct reconcile *r = j->r;
 	const struct provision p = { j->group, m, announce_copy, r, R_ERR(r) };
 	const struct node_member *from = m->conf.text != NULL ? m : j->group->self;
+	struct vm_config checked;
 
 	if (reconcile_rewrite(r, &from->conf, &j->plan, &m->new_conf) < 0 ||
 	    reconcile_rewrite(r, &from->next, &j->plan, &m->new_next) < 0)
@@ -50,10 +51,14 @@ static int prepare_member(struct job *j, struct node_member *m)
 		R_DIFFERS(r, "%s has other node lines", m->node.name);
 	if (m == j->group->self)
 		return 0;
+	/* A former source may still have its images.  remusd does not overwrite those unasked. */
+	checked = *m->new_conf.cfg;
+	if (j->plan.source != NULL && from->conf.cfg != NULL)
+		checked.source = from->conf.cfg->source;
 	if (remote_provide_file(&p, m->new_conf.cfg->key_file) < 0 ||
 	    remote_provide_file(&p, m->new_conf.cfg->witness_key) < 0 ||
 	    remote_provide_file(&p, m->new_conf.cfg->witness_ca) < 0 ||
-	    remote_provide(&p, m->new_conf.cfg, m->conf.text == NULL) < 0)
+	    remote_provide(&p, &checked, m->conf.text == NULL) < 0)
 		return -EIO;
 	return m->new_next.cfg != NULL && !m->lacks_files ?
 		       remote_provide(&p, m->new_next.cfg, false) :
@@ -314,6 +319,34 @@ static bool are_all_members(const struct corosync_nodes *c)
 	return true;
 }
 
+static bool has_files(struct job *j, const char *node)
+{
+	EACH_MEMBER(m, j->group)
+		if (same(m->node.name, node))
+			return m->conf.text != NULL;
+	return node_is_left_out(&j->r->ctl, node) &&
+	       corosync_nodes_find(&j->r->corosync, node) != NULL;
+}
+
+/* Only the nodes other than the source create their disks.  So if that node is new, or gone, one that has run
+ * the guest since takes its place. */
+static int replace_source(struct job *j, const struct config_doc *conf)
+{
+	struct cluster *c = &j->r->cluster;
+	struct claim ticket = {};
+
+	if (conf->cfg->source == NULL || has_files(j, conf->cfg->source) ||
+	    !cluster_ticket(c, &ticket))
+		return 0;
+	EACH_ITEM(node, &c->cib.pool,
+		  R_TEXT(j->r, "%s %s", cluster_names(c, ticket.holder),
+			 cluster_names(c, ticket.backup)),
+		  BLANKS)
+		if (j->plan.source == NULL && has_files(j, node))
+			j->plan.source = node;
+	return reconcile_rewrite(j->r, conf, &j->plan, &j->conf);
+}
+
 static int reconcile_vm(struct job *j, const struct config_doc *conf)
 {
 	struct reconcile *r = j->r;
@@ -321,7 +354,8 @@ static int reconcile_vm(struct job *j, const struct config_doc *conf)
 
 	if (reconcile_plan_nodes(r, conf->cfg, &j->plan) < 0 ||
 	    reconcile_rewrite(r, conf, &j->plan, &j->conf) < 0 ||
-	    open_group(j, r->ctl.dry_run ? GROUP_LOOK : GROUP_CHANGE) < 0 || install(j) < 0)
+	    open_group(j, r->ctl.dry_run ? GROUP_LOOK : GROUP_CHANGE) < 0 ||
+	    replace_source(j, conf) < 0 || install(j) < 0)
 		return -EIO;
 	witness_list_make(&j->witnesses, j->conf.cfg, &r->corosync, NULL);
 	if (!r->ctl.dry_run)

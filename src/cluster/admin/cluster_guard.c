@@ -40,8 +40,7 @@ static const char *target_of(struct cib *c, const char *level)
 			   of_level(c, level, "target-value"));
 }
 
-/* By its name too: a level may still list a guard that was deleted. */
-static bool is_guard(struct cib *c, const char *device)
+bool guard_is(struct cib *c, const char *device)
 {
 	return strncmp(device, GUARD_ID, strlen(GUARD_ID)) == 0 ||
 	       cib_first(c, GUARDS "[@id=$word]", device) != NULL;
@@ -52,7 +51,7 @@ static const char *real_devices(struct cib *c, const char *level)
 	struct text real = { .pool = &c->pool };
 
 	EACH_ITEM(device, &c->pool, of_level(c, level, "devices"), ",")
-		if (!is_guard(c, device))
+		if (!guard_is(c, device))
 			text_add(&real, ",", "%s", device);
 	return text_end(&real);
 }
@@ -104,7 +103,7 @@ bool guard_is_in_levels(struct cib *c)
 bool guard_blocks_fencing(struct cib *c)
 {
 	EACH_ITEM(device, &c->pool, cib_texts(c, CIB_LEVELS "/@devices", NULL), " ,")
-		if (is_guard(c, device) &&
+		if (guard_is(c, device) &&
 		    (!is_one_of(device, guards(c)) || cib_is_disabled(c, device) || is_opt_in(c)))
 			return true;
 	return false;
@@ -123,7 +122,7 @@ const char *guard_obstacle(struct cib *c)
 		/* Unfencing needs the action `on` of each device in a level. */
 		if (same(cib_meta(c, id, "provides"), "unfencing"))
 			return "it would prevent unfencing";
-		has_device |= !is_guard(c, id);
+		has_device |= !guard_is(c, id);
 	}
 	return has_device ? NULL : "the cluster has no fence device";
 }
@@ -236,6 +235,17 @@ static void drop_guards_except(struct cib *c, const char *kept)
 				 id);
 }
 
+/* One that only revokes tickets is the last resort. */
+static const char *devices_in_order(struct cib *c)
+{
+	struct text first = { .pool = &c->pool }, last = { .pool = &c->pool };
+
+	EACH_ITEM(id, &c->pool, cib_fence_devices(c), BLANKS)
+		text_add(same(cib_parameter(c, id, "mode"), "site") ? &last : &first, " ", "%s",
+			 id);
+	return pool_format(&c->pool, "%s %s", text_end(&first), text_end(&last));
+}
+
 static void add_own_levels(struct cib *c, const char *node)
 {
 	const char *node_id = cib_texts(c, "(" CIB_CONF "/nodes/node[@uname=$word])[1]/@id", node);
@@ -245,8 +255,8 @@ static void add_own_levels(struct cib *c, const char *node)
 	if (topology == NULL)
 		topology = xml_append(&c->pool, cib_first(c, CIB_CONF, NULL), "fencing-topology",
 				      NULL);
-	EACH_ITEM(device, &c->pool, cib_fence_devices(c), BLANKS) {
-		if (is_guard(c, device) || !cib_may_fence(c, device, node))
+	EACH_ITEM(device, &c->pool, devices_in_order(c), BLANKS) {
+		if (guard_is(c, device) || !cib_may_fence(c, device, node))
 			continue;
 		level = xml_append(&c->pool, topology, "fencing-level",
 				   pool_format(&c->pool, OWN_LEVEL "%s-%d", node_id, ++n));

@@ -16,6 +16,8 @@
 #define GUARD_ATTRIBUTE "remus-guard-spared"
 #define GUARD_TIMEOUT_S 220 /* Pacemaker's, for an attempt that has to outlast a whole veto */
 
+/* By its name too: a level may still list a guard that was deleted. */
+bool guard_is(struct cib *c, const char *device);
 bool guard_is_configured(struct cib *c);
 bool guard_is_in_levels(struct cib *c);
 /* Pacemaker cannot run it, and so completes none of its levels. */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "adopt.h"
+#include "change/site/site.h"
 #include "cluster_constraints.h"
 #include "cluster_tool.h"
 #include "command/guardian.h"
@@ -345,7 +346,7 @@ static void tell_plan(const struct adopt *a)
 			  (int)(strrchr(c->display, ':') - c->display), c->display,
 			  VNC_PORT + strtol(strrchr(c->display, ':') + 1, NULL, 10));
 	adopt_tell_disks(a);
-	if (!c->node_witnesses && c->witnesses == 0)
+	if (!c->node_witnesses && c->witnesses == 0 && (c->shared || !site_has_majority()))
 		adopt_say(a, "a failover waits for fencing: see witness in remusctl(8)");
 }
 
@@ -397,7 +398,8 @@ static int adopt_again(struct adopt *a)
 
 	if (rc < 0)
 		return rc;
-	adopt_say(a, "it is Pacemaker's resource %s already", a->cluster.resource);
+	ctl_tell(NEWS_STEP, "%s: it is Pacemaker's resource %s already", a->ctl.vm,
+		 a->cluster.resource);
 	adopt_check_rivals(a);
 	if (a->obstacles > 0)
 		return ADOPT_FAIL(a, -EEXIST, "the guest could run twice");
@@ -430,6 +432,18 @@ static enum ctl_exit await_protection(struct adopt *a, json_t **status)
 	return x;
 }
 
+static enum ctl_exit give_site_settings(struct adopt *a, enum ctl_exit protection)
+{
+	char why[sizeof(a->err)];
+
+	if (protection != CTL_DONE || site_give(&a->ctl, why, sizeof(why)) == CTL_DONE)
+		return protection;
+	return set_err(
+		ERR(a), CTL_REFUSED,
+		"it runs with a backup, but lacks a setting of the site: %s; then run 'remusctl site setup'",
+		why);
+}
+
 static json_t *describe_dry_run(const struct adopt *a)
 {
 	return json_pack("{s:b, s:s, s:b, s:s, s:s?, s:s*}", "ok", 1, "vm", a->ctl.vm, "live",
@@ -459,7 +473,7 @@ static enum ctl_exit adopt(struct adopt *a, json_t **result)
 		return CTL_REFUSED;
 	if (!a->ctl.dry_run) {
 		adopt_share_original(a);
-		return await_protection(a, result);
+		return give_site_settings(a, await_protection(a, result));
 	}
 	*result = describe_dry_run(a);
 	return *result != NULL ? CTL_DONE :

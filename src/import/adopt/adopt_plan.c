@@ -8,6 +8,7 @@
 #include "corosync_nodes.h"
 #include "inspect/doctor/doctor_gather.h"
 #include "nwfilter_xml.h"
+#include "site_settings.h"
 #include "source.h"
 #include "virsh.h"
 
@@ -271,15 +272,17 @@ static int parse(struct adopt *a, struct config_doc *d)
 			      text, ERR(a));
 }
 
-static void add_defaults(const struct adopt *a, struct config_doc *d)
+/* Witnesses beside the nodes come by site_give(), once the guest runs. */
+static void add_defaults(struct adopt *a, struct config_doc *d)
 {
 	const struct vm_config *c = d->cfg;
 
 	if (c->stored > 0 && !c->shared && lacks(d, "source"))
 		put(d, "source", 0, a->self);
-	if (lacks(d, "interval")) /* a node with 0.4.0 has another default */
+	if (lacks(d, "interval"))
 		put(d, "interval", 0, "auto");
-	if (c->nodes > 2 && !c->shared && lacks(d, "witness") && lacks(d, "arbiter"))
+	if (c->nodes > 2 && !c->shared && lacks(d, "witness") && lacks(d, "arbiter") &&
+	    *cib_property(cluster_cib(&a->cluster), SITE_WITNESSES) == '\0')
 		put(d, "witness", 0, "nodes");
 }
 

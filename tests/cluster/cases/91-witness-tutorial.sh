@@ -44,10 +44,11 @@ wt_unit() { # HOST FILE, below fence/
 		systemd_unit "$1" "${name%.in}"
 }
 
-wt_witness_host() {
+wt_witness_host() { # HOST [COMMAND...], which runs while the host still sees the lab's files
 	HOST_DIRS=/var/log witness_host "$1"
 	systemd_boot "$1"
 	wt_unit "$1" witness/remus-witness.service.in
+	"${@:2}"
 	# PrivateTmp= would leave directories in the machine's /tmp.  PrivateDevices= needs a ptmx in
 	# the host's own /dev, and LoadCredential= shared mounts; a container's systemd makes neither.
 	quiet "$1" sh -ec 'mount -t tmpfs tmpfs /tmp; mount -t tmpfs tmpfs /var/tmp
@@ -55,13 +56,17 @@ wt_witness_host() {
 		mount --make-rshared /'
 }
 
-wt_node_join() {
+wt_qdevice_units() {
 	local file
 	for file in "$TOP_DIR"/fence/qdevice/{*.service.in,*.d/*}; do
 		wt_unit "$1" "${file#"$TOP_DIR"/fence/}"
 	done
 	grep -v ^PrivateTmp= /lib/systemd/system/corosync-qdevice.service |
 		systemd_unit "$1" corosync-qdevice.service
+}
+
+wt_node_join() {
+	wt_qdevice_units "$1"
 	quiet "$1" systemctl daemon-reload
 	quiet "$1" timeout 120 systemctl start iscsid pacemaker
 }
