@@ -133,6 +133,7 @@ packages_need() {
 		cockpit) list+=" $PACKAGES_COCKPIT" ;;
 		browser) list+=" $PACKAGES_BROWSER" ;;
 		qnetd) list+=" $PACKAGES_QNETD" ;;
+		ansible) list+=" ansible-core" ;;
 		bench) list+=" $PACKAGES_BENCH" ;;
 		debian) list+=" $PACKAGES_DEBIAN" ;;
 		xen) list+=" $PACKAGES_XEN" ;;

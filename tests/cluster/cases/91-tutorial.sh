@@ -57,9 +57,7 @@ tutorial_fresh() {
 	rm -rf "${LAB_DIR:?}/$1"/{disk/etc,disk/var,etc,lib}
 	node_prepare "$1"
 	tutorial_boot "$1"
-	quiet "$1" ip addr flush dev ring0
-	quiet "$1" ip addr del "10.77.1.${NODE_ID[$1]}/24" dev repl0
-	quiet "$1" ip addr del "10.77.2.${NODE_ID[$1]}/24" dev br0
+	quiet "$1" ip addr flush to 10.77.0.0/16
 }
 
 # Its state outlasts its boots.

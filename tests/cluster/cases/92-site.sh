@@ -100,6 +100,32 @@ case_site_settings() {
 	[ "$(cat "$LAB_DIR"/*/disk/var/log/syslog | grep -c "web: booted here")" = 1 ]
 }
 
+site_plays() { # CHANGES
+	sed -n "/^- hosts:/,/^\.Ed/{/^\.Ed/!{s|/backup|$LAB_DIR&|; p}}" "$TASKS_PAGE" >"$LAB_DIR/play.yml"
+	quiet alpha env LC_ALL=C.UTF-8 ANSIBLE_HOME=/run/ansible ANSIBLE_REMOTE_TMP=/run/ansible \
+		ansible-playbook -i alpha, -c local "$LAB_DIR/play.yml" 2>&1 | tee /dev/stderr | has "changed=$1 .*failed=0"
+}
+
+# The play of remus-tasks(7) changes nothing when it runs again, and neither do other repeated commands (fresh)
+case_site_ansible() {
+	local words
+	VMS=()
+	packages_need ansible
+	mkdir -p "$LAB_DIR/backup"
+	trio_cluster
+	site_file alpha web
+	site_plays 1
+	site_all_have web "^archive_dir = $LAB_DIR/backup\$"
+	site_plays 0
+	for words in "move web --to $(vm_value web "$(site_primary web)" .peer)" "schedule web keep=5" \
+		"protect web --off" "protect web --on --wait" "witness web off" "witness web on"; do
+		# shellcheck disable=SC2086 # words
+		[ "$(quiet alpha remusctl $words --json | jq .changed)" = true ] || die "$words: no change is reported"
+		# shellcheck disable=SC2086
+		[ "$(quiet alpha remusctl $words --json | jq .changed)" = false ] || die "$words: a change is reported twice"
+	done
+}
+
 # Two nodes get a fencing delay; then the third machine of one VM serves the next one too (fresh)
 case_site_of_two() {
 	VMS=()
