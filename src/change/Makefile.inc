@@ -38,6 +38,7 @@ src_change_libchange_a_SOURCES = \
 	src/change/site/site_links.c \
 	src/change/site/site_links.h \
 	src/change/site/site_nodes.c \
+	src/change/site/site_race.c \
 	src/change/site/site_setup.c \
 	src/change/site/site_work.h \
 	src/change/witness_calls.c \

@@ -18,6 +18,7 @@
 #include "change.h"
 #include "node_remove.h"
 #include "pacemaker_tools.h"
+#include "site/site.h"
 #include "util.h"
 #include "witness_calls.h"
 #include "witness_cluster.h"
@@ -302,6 +303,8 @@ static int remove_from_cluster(struct removal *r, char *err, size_t err_bytes)
 
 	if (rc == 0 && marks)
 		rc = cluster_record_ticket(r->ctl->vm, &mark, err, err_bytes);
+	if (rc == 0)
+		rc = site_review_race(r->ctl, r->ctl->vm, err, err_bytes);
 	if (rc == 0)
 		rc = drop_empty_property_set(&r->cluster, err, err_bytes);
 	return rc < 0 ? rc : witness_guard_release(r->ctl, err, err_bytes);

@@ -46,6 +46,7 @@ nodes_rounds() { # WHO-DECIDES GUESTS KILLS MOVES
 	if [ "$1" = witnesses ]; then
 		lines=("witness = nodes")
 	else
+		lines=("arbiter = operator")
 		bmc_fencing
 	fi
 	VMS=(vm1)

@@ -3,16 +3,9 @@
 #include "archive/schedule/schedule.h"
 #include "change/change.h"
 #include "change/witness_wish.h"
-#include "cluster_guard.h"
 #include "node/config_change.h"
-#include "pacemaker_tools.h"
 #include "site.h"
 #include "util.h"
-
-/* A node with more guests is fenced 10 s later, and the first node 5 s later in any case.  So the two
- * orders are always 5 s apart or more, which is longer than a BMC takes. */
-#define PRIORITY_DELAY "10s"
-#define TIE_DELAY "5s"
 
 struct giving {
 	const struct ctl *ctl;
@@ -77,58 +70,6 @@ enum ctl_exit site_leave_schedule(const struct ctl *ctl, char *err, size_t err_b
 	return x;
 }
 
-/* ---- two nodes that would shoot each other ---- */
-
-static bool has_quorum_device(struct cib *c)
-{
-	return cib_ask(c, ARGS("corosync-cmapctl", "-g", "quorum.device.model"), CIB_QUERY_MS) !=
-	       nullptr;
-}
-
-static int change(struct giving *g, const char *const *argv, const char *what)
-{
-	TELL(g, "cluster: %s", what);
-	return g->ctl->dry_run ? 0 : cluster_do(argv, ERR(g));
-}
-
-/* Pacemaker adds the two delays (pacemaker-fenced(7)).  pcmk_delay_base takes NODE:TIME since 2.1.2. */
-static int set_delays(struct giving *g, const char *first)
-{
-	struct text_pool *p = &g->cib->pool;
-	const char *delay = pool_format(p, "%s:" TIE_DELAY, first);
-
-	EACH_ITEM(device, p, cib_fence_devices(g->cib), BLANKS)
-		if (cib_may_fence(g->cib, device, first) &&
-		    change(g, PCMK_SET_PARAMETER(device, "pcmk_delay_base", delay),
-			   pool_format(p, "pcmk_delay_base=%s for %s", delay, device)) < 0)
-			return -EIO;
-	return change(g, PCMK_SET_OPTION("priority-fencing-delay", PRIORITY_DELAY),
-		      "priority-fencing-delay=" PRIORITY_DELAY);
-}
-
-/* A delay that the administrator has set stays, also one of 0.  Only a resource with a priority counts for
- * priority-fencing-delay, and its promoted instance once more (native_priority_to_node()). */
-static int settle_fencing_race(struct giving *g)
-{
-	struct cib *c = g->cib;
-	const char *nodes = cib_nodes(c), *blank = strchr(nodes, ' ');
-	const bool lacks_delay = *cib_property(c, "priority-fencing-delay") == '\0' &&
-				 cib_fencing_delay_ms(c) == 0;
-	const bool counts = lacks_delay ||
-			    cib_duration_ms(cib_property(c, "priority-fencing-delay")) > 0;
-	const char *clone = cib_clone_of(c, g->resource);
-
-	if (blank == nullptr || blank != strrchr(nodes, ' ') || *cib_fence_devices(c) == '\0' ||
-	    guard_is_in_levels(c) || !counts || *clone == '\0' ||
-	    (!lacks_delay && *cib_meta(c, g->resource, "priority") != '\0') || has_quorum_device(c))
-		return 0;
-	if (*cib_meta(c, g->resource, "priority") == '\0' &&
-	    change(g, PCMK_SET_META(clone, "priority", "1"),
-		   pool_format(&c->pool, "priority=1 for %s", clone)) < 0)
-		return -EIO;
-	return lacks_delay ? set_delays(g, pool_part(&c->pool, nodes, (size_t)(blank - nodes))) : 0;
-}
-
 /* ---- all of it ---- */
 
 static enum ctl_exit give_witnesses(struct giving *g, const struct site_settings *site,
@@ -139,7 +80,7 @@ static enum ctl_exit give_witnesses(struct giving *g, const struct site_settings
 
 	if (!site->has_majority || *cib_parameter(g->cib, g->resource, "witnesses") != '\0' ||
 	    !witness_wish_of_site(&wish, g->cfg, &site->witnesses, had))
-		return settle_fencing_race(g) < 0 ? CTL_REFUSED : CTL_DONE;
+		return CTL_DONE;
 	TELL(g, "witnesses: nodes%s%s", site->witnesses.n > 0 ? " " : "",
 	     site_witnesses_text(&g->cib->pool, &site->witnesses));
 	return g->ctl->dry_run ? CTL_DONE :
@@ -184,12 +125,25 @@ enum ctl_exit site_give(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	struct site_settings site;
 	struct cib c;
-	const enum ctl_exit x = read_site(&c, &site, err, err_bytes) < 0 ?
-					CTL_REFUSED :
-					site_give_these(ctl, &c, &site, nullptr, err, err_bytes);
+	enum ctl_exit x = CTL_REFUSED;
 
+	if (read_site(&c, &site, err, err_bytes) == 0 && site_settle_race(ctl, &c, &site, nullptr, err, err_bytes) == 0)
+		x = site_give_these(ctl, &c, &site, nullptr, err, err_bytes);
 	cib_free(&c);
 	return x;
+}
+
+int site_review_race(const struct ctl *ctl, const char *leaving, char *err, size_t err_bytes)
+{
+	struct site_settings site;
+	struct cib c;
+	int rc = 0;
+
+	/* Without the cluster, remus-node does it later. */
+	if (read_site(&c, &site, err, err_bytes) == 0)
+		rc = site_settle_race(ctl, &c, &site, leaving, err, err_bytes);
+	cib_free(&c);
+	return rc;
 }
 
 static bool site_has(bool schedule)

@@ -60,20 +60,24 @@ static bool runs_here(const struct ctl *ctl)
 static bool keep_all(const struct ctl *server, struct cib *c, const struct site_settings *site)
 {
 	struct ctl ctl = *server;
-	bool is_kept = true;
+	bool is_kept = true, runs_any = false;
 	char err[1024];
 
 	ctl.cmd = "site";
 	EACH_ITEM(id, &c->pool, cib_vm_resources(c), BLANKS) {
 		ctl.vm = vm_of_config(&c->pool, cib_parameter(c, id, "config"));
-		if (!vm_name_ok(ctl.vm) || cib_is_unmanaged(c, id, "") || cib_is_disabled(c, id) ||
-		    !runs_here(&ctl) ||
-		    site_give_these(&ctl, c, site, nullptr, err, sizeof(err)) == CTL_DONE)
+		if (!vm_name_ok(ctl.vm) || cib_is_unmanaged(c, id, "") || cib_is_disabled(c, id) || !runs_here(&ctl))
+			continue;
+		runs_any = true;
+		if (site_give_these(&ctl, c, site, nullptr, err, sizeof(err)) == CTL_DONE)
 			continue;
 		ctl_warn("%s: it lacks a setting of the site: %s", ctl.vm, err);
 		is_kept = false;
 	}
-	return is_kept;
+	if (!runs_any || site_settle_race(&ctl, c, site, nullptr, err, sizeof(err)) == 0)
+		return is_kept;
+	ctl_warn("cannot adjust the fencing delay: %s", err);
+	return false;
 }
 
 bool site_keep(const struct ctl *ctl)

@@ -295,7 +295,7 @@ static int give_vms(struct setup *s)
 	unsigned int failures = 0;
 
 	EACH_ITEM(id, &w->cluster.cib.pool, cib_vm_resources(cluster_cib(&w->cluster)), BLANKS) {
-		cluster_forget(&w->cluster); /* the last VM may have added the guard, or a delay */
+		cluster_forget(&w->cluster); /* the last VM may have added the guard */
 
 		struct cib *c = cluster_cib(&w->cluster);
 		const char *config = cib_parameter(c, id, "config");
@@ -350,6 +350,8 @@ static int set_up(struct setup *s)
 	if (site_make_nodes(w) < 0 || join_all(s) < 0 || give_vote(s) < 0 || give_fencing(s) < 0 ||
 	    reconcile_vms(s) < 0 || give_vms(s) < 0 ||
 	    record(w, SITE_WITNESSES, site_witnesses_text(p, &s->site.witnesses)) < 0)
+		return -EIO;
+	if (site_settle_race(w->ctl, cluster_cib(&w->cluster), &s->site, nullptr, W_ERR(w)) < 0)
 		return -EIO;
 	return record(w, SITE_ARCHIVES, site_archives_text(p, &s->site));
 }

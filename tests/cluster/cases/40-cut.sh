@@ -4,8 +4,7 @@
 
 # The heartbeat is cut: STONITH decides, for the one with the running guest (plain)
 case_ring_cut() {
-	on "$P" pcs property set priority-fencing-delay=10s
-	on "$P" pcs resource meta vm1-clone priority=1
+	wait_for 60 "the fencing delay" quiet "$P" crm_attribute --query --name priority-fencing-delay
 	wait_for 60 rest idle
 	watch_start
 	unplug "$B" ring
@@ -18,7 +17,6 @@ case_ring_cut() {
 	node_rejoin "$B" # its cables are plugged in again
 	settled_at "$P"
 	watch_goes_on
-	on "$P" pcs property set priority-fencing-delay=
 	watch_end vm1 "$P"
 }
 

@@ -63,7 +63,7 @@ loses_back_end() { # LINE...
 case_s_cable() { loses_back_end "witness = nodes"; }
 
 # the same where Pacemaker decides: it promotes the backup, and does not restart it (fresh)
-case_s_cable_pacemaker() { loses_back_end; }
+case_s_cable_pacemaker() { loses_back_end "arbiter = operator"; }
 
 third_host_is_off() {
 	on_own_drives "witness = nodes"

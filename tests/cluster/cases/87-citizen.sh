@@ -190,7 +190,7 @@ case_citizen_statistics() {
 	head -c 32 /dev/urandom >"$LAB_DIR/web.key"
 	for n in alpha beta; do
 		install -m 600 "$LAB_DIR/web.key" "$(host_dir "$n" etc)"
-		printf '%s\n' "name = web" "driver = fake" "memory = 2M" \
+		printf '%s\n' "name = web" "driver = fake" "memory = 2M" "arbiter = operator" \
 			"key_file = /etc/remus/web.key" "node = alpha 10.77.1.1" "node = beta 10.77.1.2" \
 			>"$(host_dir "$n" etc)/web.conf"
 	done

@@ -61,7 +61,7 @@ site_votes() { [ "$(quiet "$(site_primary "$1")" remusctl witness "$1" | grep -c
 # Types a section of remus-tasks(7) that follows the comment `.\" site: NAME`.
 site_types() {
 	local TO_TYPE
-	mapfile -t TO_TYPE < <(page_commands "$1" <(sed 's/^\(\.\\"\) site:/\1 task:/; s|/backup|'"$LAB_DIR"'&|' "$TASKS_PAGE"))
+	mapfile -t TO_TYPE < <(page_commands "site_$1" <(sed 's/^\(\.\\"\) site: /\1 task: site_/; s|/backup|'"$LAB_DIR"'&|' "$TASKS_PAGE"))
 	[ ${#TO_TYPE[@]} -gt 0 ] || die "remus-tasks(7) has no section $1"
 	no_proxy='*' types_rest
 }
@@ -126,7 +126,7 @@ case_site_ansible() {
 	done
 }
 
-# Two nodes get a fencing delay; then the third machine of one VM serves the next one too (fresh)
+# Two nodes get a fencing delay; then the third machine of one VM replaces that, and serves the next VM too (fresh)
 case_site_of_two() {
 	VMS=()
 	trio_cluster alpha beta
@@ -138,6 +138,7 @@ case_site_of_two() {
 	quiet w1 mount -t tmpfs none /var/lib
 	quiet alpha remus-witness --print-key | on w1 remus-witness --join
 	on alpha remusctl witness web add "w1=$(witness_ip w1)"
+	not quiet beta crm_attribute --quiet --query --name priority-fencing-delay
 	site_adopt mail
 	site_votes mail 3
 	site_disk mail write 7
