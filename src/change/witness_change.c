@@ -405,7 +405,8 @@ static enum ctl_exit carry_out(struct run *r)
 		x = prepare(r);
 	if (x == CTL_DONE && witness_lines_any(&r->wish.between))
 		x = witness_lines_any(&r->wish.after) ? switch_to_wish(r) : switch_off(r);
-	if (x == CTL_DONE && (update_cluster(r) < 0 || site_review_race(r->ctl, NULL, r->err, r->err_bytes) < 0))
+	if (x == CTL_DONE &&
+	    (update_cluster(r) < 0 || site_review_race(r->ctl, NULL, r->err, r->err_bytes) < 0))
 		x = CTL_REFUSED;
 	if (x == CTL_DONE && witness_lines_any(&r->wish.after)) {
 		r->changed = false; /* the change itself is complete */

@@ -76,8 +76,7 @@ struct reconcile {
 #define R_ERR(r) (r)->err, sizeof((r)->err)
 #define R_FAIL(r, ...) set_err(R_ERR(r), -EIO, __VA_ARGS__)
 #define R_TEXT(r, ...) pool_format(&(r)->cluster.cib.pool, __VA_ARGS__)
-#define R_DIFFERS(r, ...) \
-	(ctl_note_change(), (r)->report((r)->ctx, false, R_TEXT(r, __VA_ARGS__)))
+#define R_DIFFERS(r, ...) (ctl_note_change(), (r)->report((r)->ctx, false, R_TEXT(r, __VA_ARGS__)))
 
 /* With r->ctl set.  reconcile_close() in any case. */
 int reconcile_open(struct reconcile *r);

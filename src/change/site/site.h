@@ -23,7 +23,8 @@
 					    const struct site_settings *former, char *err,
 					    size_t err_bytes);
 /* As site_settle_race(), with the cluster as it is now. */
-[[nodiscard]] int site_review_race(const struct ctl *ctl, const char *leaving, char *err, size_t err_bytes);
+[[nodiscard]] int site_review_race(const struct ctl *ctl, const char *leaving, char *err,
+				   size_t err_bytes);
 /* Each is false also if the cluster does not answer. */
 bool site_has_majority(void);
 bool site_has_schedule(void);
@@ -34,8 +35,9 @@ bool site_has_schedule(void);
 
 /* Two nodes get a fencing delay while a VM other than `leaving` has no witnesses, and lose it afterwards.
  * `leaving` may be NULL.  0, or -errno with a line. */
-[[nodiscard]] int site_settle_race(const struct ctl *ctl, struct cib *c, const struct site_settings *site,
-				   const char *leaving, char *err, size_t err_bytes);
+[[nodiscard]] int site_settle_race(const struct ctl *ctl, struct cib *c,
+				   const struct site_settings *site, const char *leaving, char *err,
+				   size_t err_bytes);
 
 /* ---- site_keeper.c: remus-node(8) gives the settings to the VMs that run on its node ---- */
 

@@ -127,7 +127,8 @@ enum ctl_exit site_give(const struct ctl *ctl, char *err, size_t err_bytes)
 	struct cib c;
 	enum ctl_exit x = CTL_REFUSED;
 
-	if (read_site(&c, &site, err, err_bytes) == 0 && site_settle_race(ctl, &c, &site, nullptr, err, err_bytes) == 0)
+	if (read_site(&c, &site, err, err_bytes) == 0 &&
+	    site_settle_race(ctl, &c, &site, nullptr, err, err_bytes) == 0)
 		x = site_give_these(ctl, &c, &site, nullptr, err, err_bytes);
 	cib_free(&c);
 	return x;

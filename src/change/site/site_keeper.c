@@ -66,7 +66,8 @@ static bool keep_all(const struct ctl *server, struct cib *c, const struct site_
 	ctl.cmd = "site";
 	EACH_ITEM(id, &c->pool, cib_vm_resources(c), BLANKS) {
 		ctl.vm = vm_of_config(&c->pool, cib_parameter(c, id, "config"));
-		if (!vm_name_ok(ctl.vm) || cib_is_unmanaged(c, id, "") || cib_is_disabled(c, id) || !runs_here(&ctl))
+		if (!vm_name_ok(ctl.vm) || cib_is_unmanaged(c, id, "") || cib_is_disabled(c, id) ||
+		    !runs_here(&ctl))
 			continue;
 		runs_any = true;
 		if (site_give_these(&ctl, c, site, nullptr, err, sizeof(err)) == CTL_DONE)

@@ -30,7 +30,8 @@ static int change(struct race *r, const char *const *argv, const char *what)
 	return r->ctl->dry_run ? 0 : cluster_do(argv, r->err, r->err_bytes);
 }
 
-static bool stays_without_witnesses(struct cib *c, const struct site_settings *site, const char *resource)
+static bool stays_without_witnesses(struct cib *c, const struct site_settings *site,
+				    const char *resource)
 {
 	struct witness_wish wish;
 	struct vm_config *cfg;
@@ -38,9 +39,12 @@ static bool stays_without_witnesses(struct cib *c, const struct site_settings *s
 	bool stays;
 
 	if (*cib_parameter(c, resource, "witnesses") != '\0' ||
-	    vm_config_load_text(&cfg, cib_parameter(c, resource, "config"), ignored, sizeof(ignored)) < 0)
+	    vm_config_load_text(&cfg, cib_parameter(c, resource, "config"), ignored,
+				sizeof(ignored)) < 0)
 		return false;
-	stays = !(witness_wish_of_site(&wish, cfg, &site->witnesses, nullptr) && site->has_majority) && !witness_lines_any(&wish.before);
+	stays = !(witness_wish_of_site(&wish, cfg, &site->witnesses, nullptr) &&
+		  site->has_majority) &&
+		!witness_lines_any(&wish.before);
 	vm_config_free(cfg);
 	return stays;
 }
@@ -55,11 +59,13 @@ static const char *at_stake(struct cib *c, const struct site_settings *site, con
 	if (blank == nullptr || blank != strrchr(nodes, ' ') || *cib_fence_devices(c) == '\0')
 		return "";
 	EACH_ITEM(id, &c->pool, cib_vm_resources(c), BLANKS)
-		if (!(leaving != nullptr && same(leaving, vm_of_config(&c->pool, cib_parameter(c, id, "config")))) &&
+		if (!(leaving != nullptr &&
+		      same(leaving, vm_of_config(&c->pool, cib_parameter(c, id, "config")))) &&
 		    stays_without_witnesses(c, site, id))
 			text_add(&all, " ", "%s", id);
 	found = text_end(&all);
-	if (*found != '\0' && cib_ask(c, ARGS("corosync-cmapctl", "-g", "quorum.device.model"), CIB_QUERY_MS) != nullptr)
+	if (*found != '\0' && cib_ask(c, ARGS("corosync-cmapctl", "-g", "quorum.device.model"),
+				      CIB_QUERY_MS) != nullptr)
 		return "";
 	return found;
 }
@@ -67,24 +73,33 @@ static const char *at_stake(struct cib *c, const struct site_settings *site, con
 /* The mark comes first and the cluster's option last, so that the next call completes an interrupted one. */
 static int set_delays(struct race *r)
 {
-	const char *nodes = cib_nodes(r->cib), *first = TEXT(r, "%.*s", (int)strcspn(nodes, " "), nodes);
+	const char *nodes = cib_nodes(r->cib),
+		   *first = TEXT(r, "%.*s", (int)strcspn(nodes, " "), nodes);
 	const char *tie = TEXT(r, "%s:" TIE_TIME, first);
 
 	if (change(r, PCMK_SET_PROPERTY(IS_OURS, tie), nullptr) < 0)
 		return -EIO;
 	EACH_ITEM(device, &r->cib->pool, cib_fence_devices(r->cib), BLANKS)
 		if (!guard_is(r->cib, device) && cib_may_fence(r->cib, device, first) &&
-		    change(r, PCMK_SET_PARAMETER(device, TIE_DELAY, tie), TEXT(r, TIE_DELAY "=%s for %s", tie, device)) < 0)
+		    change(r, PCMK_SET_PARAMETER(device, TIE_DELAY, tie),
+			   TEXT(r, TIE_DELAY "=%s for %s", tie, device)) < 0)
 			return -EIO;
-	return change(r, PCMK_SET_OPTION(PRIORITY_DELAY, PRIORITY_TIME), PRIORITY_DELAY "=" PRIORITY_TIME);
+	return change(r, PCMK_SET_OPTION(PRIORITY_DELAY, PRIORITY_TIME),
+		      PRIORITY_DELAY "=" PRIORITY_TIME);
 }
 
 /* A value that the administrator has changed since stays. */
 static int withdraw_delays(struct race *r, const char *tie)
 {
-	const char *path = TEXT(r, CIB_CONF "//nvpair[(@name='" TIE_DELAY "' and @value='%s') or (@name='" PRIORITY_DELAY "' and @value='" PRIORITY_TIME "') or @name='" IS_OURS "']", pool_blank(&r->cib->pool, tie, "'"));
+	const char *path = TEXT(r,
+				CIB_CONF "//nvpair[(@name='" TIE_DELAY
+					 "' and @value='%s') or (@name='" PRIORITY_DELAY
+					 "' and @value='" PRIORITY_TIME "') or @name='" IS_OURS
+					 "']",
+				pool_blank(&r->cib->pool, tie, "'"));
 
-	return change(r, PCMK_DELETE_ALL(path), "remove the fencing delay, which no VM needs any more");
+	return change(r, PCMK_DELETE_ALL(path),
+		      "remove the fencing delay, which no VM needs any more");
 }
 
 /* Only a resource with a priority counts, and its promoted instance once more (Pacemaker Explained,
@@ -95,7 +110,8 @@ static int give_priorities(struct race *r, const char *resources)
 		const char *clone = cib_clone_of(r->cib, id);
 
 		if (*clone != '\0' && *cib_meta(r->cib, id, "priority") == '\0' &&
-		    change(r, PCMK_SET_META(clone, "priority", "1"), TEXT(r, "priority=1 for %s", clone)) < 0)
+		    change(r, PCMK_SET_META(clone, "priority", "1"),
+			   TEXT(r, "priority=1 for %s", clone)) < 0)
 			return -EIO;
 	}
 	return 0;
@@ -110,7 +126,10 @@ int site_settle_race(const struct ctl *ctl, struct cib *c, const struct site_set
 	if (*resources == '\0')
 		return *ours != '\0' ? withdraw_delays(&r, ours) : 0;
 	/* The administrator's own delay stays, also one of 0. */
-	if (*cib_property(c, PRIORITY_DELAY) == '\0' && (*ours != '\0' || cib_fencing_delay_ms(c) == 0))
+	if (*cib_property(c, PRIORITY_DELAY) == '\0' &&
+	    (*ours != '\0' || cib_fencing_delay_ms(c) == 0))
 		return give_priorities(&r, resources) < 0 ? -EIO : set_delays(&r);
-	return cib_duration_ms(cib_property(c, PRIORITY_DELAY)) > 0 ? give_priorities(&r, resources) : 0;
+	return cib_duration_ms(cib_property(c, PRIORITY_DELAY)) > 0 ?
+		       give_priorities(&r, resources) :
+		       0;
 }
