@@ -176,6 +176,8 @@ static enum ctl_exit leave_lines(struct run *r, const char *key, unsigned int le
 static enum ctl_exit edit_lines(struct run *r, const struct witness_lines *l, const char *arbiter)
 {
 	bool clients = config(r)->takeover_clients || !witness_lines_any(&r->wish.before);
+	bool is_implied = l->nodes && r->wish.before.nodes && count_lines(r, "arbiter") == 0 &&
+			  arbiter != NULL && strcmp(arbiter, "witness") == 0;
 	enum ctl_exit x = leave_lines(r, "witness", 1);
 	char value[512];
 
@@ -183,7 +185,7 @@ static enum ctl_exit edit_lines(struct run *r, const struct witness_lines *l, co
 		x = leave_lines(r, "arbiter", 0);
 	if (x == CTL_DONE)
 		x = config_change_replace(r->change, "witness", 0, "nodes", r->err, r->err_bytes);
-	if (x == CTL_DONE)
+	if (x == CTL_DONE && !is_implied)
 		x = arbiter == NULL ? leave_lines(r, "arbiter", 0) :
 				      config_change_replace(r->change, "arbiter", 0, arbiter,
 							    r->err, r->err_bytes);

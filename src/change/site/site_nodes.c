@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* site_nodes.c - the cluster is made, or gets and loses nodes, through pcs; see site_work.h. */
+#include <stdlib.h>
 #include <sys/random.h>
 
 #include "cluster_key.h"
@@ -243,6 +244,33 @@ static int rejoin(struct site_work *w, struct site_host *h, const struct corosyn
 	return site_type(w, h, "pcs cluster enable && pcs cluster start");
 }
 
+/* pcs gives a new node the lowest free ID.  But the controller remembers a removed node until it exits, and
+ * never admits another name with that ID ("share the same cluster nodeid", seen with Pacemaker 2.1.5). */
+static int give_unused_id(struct site_work *w, const struct site_host *h)
+{
+	const char *known = site_ask(w, &w->self, "crm_node --list");
+	unsigned long unused = 1, given = 1;
+
+	if (known == nullptr)
+		return -EIO;
+	EACH_ITEM(line, &w->cluster.cib.pool, known, "\n")
+		unused = max_u64(unused, strtoul(line, nullptr, 10) + 1);
+	for (unsigned int round = 0; round < w->corosync.n; round++)
+		for (const struct corosync_node *n = w->corosync.node;
+		     n < w->corosync.node + w->corosync.n; n++) {
+			unused = max_u64(unused, n->id + 1UL);
+			given += n->id == given && !is_gone(w, n->name);
+		}
+	if (given == unused)
+		return 0;
+	ctl_tell(NEWS_STEP, "%s gets the node ID %lu, which no node has had", h->name, unused);
+	return site_type(w, &w->self,
+			 W_TEXT(w,
+				"sed -i 's/nodeid: %lu$/nodeid: %lu/' " COROSYNC_CONF
+				" && pcs cluster sync && corosync-cfgtool -R",
+				given, unused));
+}
+
 static int add(struct site_work *w, struct site_host *h)
 {
 	const struct corosync_node *self = corosync_nodes_find(&w->corosync, w->self.name);
@@ -266,8 +294,11 @@ static int add(struct site_work *w, struct site_host *h)
 	if (clear(w, h) < 0 || hand_out_token(w, link[0]) < 0 ||
 	    send_files(w, h, WITNESS_KEY_FILE) < 0)
 		return -EIO;
-	return site_type(w, &w->self,
-			 W_TEXT(w, "pcs cluster node add %s%s --enable --start", h->name, own));
+	if (site_type(w, &w->self, W_TEXT(w, "pcs cluster node add %s%s --enable", h->name, own)) <
+		    0 ||
+	    give_unused_id(w, h) < 0)
+		return -EIO;
+	return site_type(w, h, "pcs cluster start");
 }
 
 static bool is_member(const struct site_work *w, const char *name)

@@ -103,7 +103,9 @@ case_site_settings() {
 site_plays() { # CHANGES
 	sed -n "/^- hosts:/,/^\.Ed/{/^\.Ed/!{s|/backup|$LAB_DIR&|; p}}" "$TASKS_PAGE" >"$LAB_DIR/play.yml"
 	quiet alpha env LC_ALL=C.UTF-8 ANSIBLE_HOME=/run/ansible ANSIBLE_REMOTE_TMP=/run/ansible \
-		ansible-playbook -i alpha, -c local "$LAB_DIR/play.yml" 2>&1 | tee /dev/stderr | has "changed=$1 .*failed=0"
+		ansible-playbook -i alpha, -c local "$LAB_DIR/play.yml" >"$LAB_DIR/play.log" 2>&1 || :
+	note "$(cat "$LAB_DIR/play.log")"
+	grep -q "changed=$1 .*failed=0" "$LAB_DIR/play.log"
 }
 
 # The play of remus-tasks(7) changes nothing when it runs again, and neither do other repeated commands (fresh)
