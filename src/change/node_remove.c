@@ -337,7 +337,8 @@ static int remove_state(const struct removal *r, const struct vm_config *c,
 			const struct discard_permit *permit)
 {
 	static const char *const store[] = { "disks", NULL };
-	static const char *const state[] = { "ticket", "history", "older", "alerted", NULL };
+	static const char *const state[] = { "ticket",	"history",  "older",
+					     "alerted", "archives", NULL };
 	static const char *const ram[] = { "kept", "ram", NULL };
 	static const char *const run[] = { "lock",	"store",  "link",    "nbd",	"qemu",
 					   "copy",	"again",  "console", "resumed", "firmware",

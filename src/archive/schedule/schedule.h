@@ -73,7 +73,6 @@ void schedule_choose_kept(struct schedule_archive *a, size_t n, unsigned int kee
 void schedule_state_read(const struct vm_config *cfg, struct schedule_state *s);
 int schedule_state_write(const struct vm_config *cfg, const struct schedule_state *s, char *err,
 			 size_t err_bytes);
-const char *schedule_state_path(const struct vm_config *cfg, char path[PATH_MAX]);
 /* One line for people. */
 const char *schedule_text(const struct vm_config *cfg, const struct schedule_state *s, char *text,
 			  size_t bytes);
@@ -96,7 +95,7 @@ struct schedule_dir {
 /* For a directory to respond; less than a node has for its answer. */
 constexpr unsigned int SCHEDULE_SHARE_S = 20;
 
-/* Reads the marker, and makes it first if `creates`.  schedule_dir_close() follows in any case. */
+/* Reads the marker, and makes it and its directory first if `creates`.  schedule_dir_close() follows in any case. */
 int schedule_dir_open(struct schedule_dir *d, const struct vm_config *cfg, const char *dir,
 		      bool creates, char *err, size_t err_bytes);
 void schedule_dir_close(struct schedule_dir *d);

@@ -32,6 +32,24 @@ static int write_id(int fd)
 	return rc == 0 && fsync(fd) < 0 ? -errno : rc;
 }
 
+/* As `mkdir -p`.  Below an empty mount point the other nodes do not find the marker, and refuse. */
+static int make_directory(const char *dir)
+{
+	char path[PATH_MAX];
+	int rc = 0;
+
+	snprintf(path, sizeof(path), "%s/", dir);
+	for (char *slash = path; rc == 0 && (slash = strchr(slash + 1, '/')) != NULL;) {
+		*slash = '\0';
+		if (mkdir(path, slash[1] == '\0' ? 0700 : 0755) == 0)
+			rc = durable_file_sync_dir(path);
+		else if (errno != EEXIST)
+			rc = -errno;
+		*slash = '/';
+	}
+	return rc;
+}
+
 int schedule_dir_open(struct schedule_dir *d, const struct vm_config *cfg, const char *dir,
 		      bool creates, char *err, size_t err_bytes)
 {
@@ -39,9 +57,12 @@ int schedule_dir_open(struct schedule_dir *d, const struct vm_config *cfg, const
 	struct stat st = { 0 };
 	int rc;
 
-	*d = (struct schedule_dir){ .cfg = cfg };
+	*d = (struct schedule_dir){ .cfg = cfg, .marker = -1 };
 	snprintf(path, sizeof(path), ARCHIVE_MARKER, dir, cfg->name);
 	job_waits_for(JOB_TARGET);
+	rc = creates && access(dir, F_OK) < 0 ? make_directory(dir) : 0;
+	if (rc < 0)
+		return set_err(err, err_bytes, rc, "cannot create %s: %s", dir, strerror(-rc));
 	d->marker = open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC | (creates ? O_CREAT : 0), 0600);
 	if (d->marker < 0 && errno == EROFS && !creates) /* remus-node's view of /home */
 		d->marker = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);

@@ -1,32 +1,39 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* schedule_state.c - what this node knows of the archives, for those who must not touch a directory that
- * may hang: the status and the metrics.  It is in run_dir, and the next look restores it after a boot. */
+ * may hang: the status and the metrics.  It is in run_dir.  A copy in state_dir serves from a boot until
+ * the next look. */
 #include <stdlib.h>
 #include <sys/stat.h>
 
 #include "durable_file.h"
+#include "read_file.h"
 #include "schedule.h"
 #include "util.h"
 
-const char *schedule_state_path(const struct vm_config *cfg, char path[PATH_MAX])
+static const char *path_in(const char *dir, const struct vm_config *cfg, char path[PATH_MAX])
 {
-	snprintf(path, PATH_MAX, "%s/%s.archives", cfg->run_dir, cfg->name);
+	snprintf(path, PATH_MAX, "%s/%s.archives", dir, cfg->name);
 	return path;
 }
 
-/* Without a file, the timer has not run since the configuration was written, or the host booted. */
+/* Without a file in run_dir, the timer has not run since the configuration was written, or the host
+ * booted.  Other nodes may have taken archives meanwhile, so none is overdue yet. */
 void schedule_state_read(const struct vm_config *cfg, struct schedule_state *s)
 {
 	const time_t booted = time(NULL) - (time_t)(now_boot_ms() / 1000);
 	char path[PATH_MAX];
-	json_t *j = json_load_file(schedule_state_path(cfg, path), 0, NULL);
+	json_t *j = json_load_file(path_in(cfg->run_dir, cfg, path), 0, NULL);
+	const bool has_looked = j != NULL;
 	struct stat st;
 
+	if (!has_looked)
+		j = json_load_file(path_in(cfg->state_dir, cfg, path), 0, NULL);
 	*s = (struct schedule_state){ .began = booted };
 	if (stat(cfg->path, &st) == 0 && st.st_mtime > booted)
 		s->began = st.st_mtime;
 	if (j != NULL && strcmp(show_str(j, "dir"), cfg->archive_dir) == 0) {
-		s->began = (time_t)show_num(j, "began");
+		if (has_looked)
+			s->began = (time_t)show_num(j, "began");
 		s->newest_time = (time_t)show_num(j, "newest_time");
 		s->failed = (time_t)show_num(j, "failed");
 		s->is_unreachable = json_is_true(json_object_get(j, "is_unreachable"));
@@ -44,6 +51,21 @@ static json_t *printable(const char *text)
 	return json_string(text_clean(text, line, sizeof(line)));
 }
 
+/* Most looks find nothing new, and then write nothing. */
+static int store_in(const char *dir, mode_t dir_mode, const struct vm_config *cfg, const char *text,
+		    char *err, size_t err_bytes)
+{
+	char path[PATH_MAX], old[DURABLE_FILE_BYTES];
+	int rc;
+
+	if (read_file_start(old, sizeof(old), "%s", path_in(dir, cfg, path)) > 0 &&
+	    strcmp(old, text) == 0)
+		return 0;
+	(void)mkdir(dir, dir_mode); /* it mostly exists */
+	rc = durable_file_write(path, text, strlen(text));
+	return rc < 0 ? set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc)) : 0;
+}
+
 int schedule_state_write(const struct vm_config *cfg, const struct schedule_state *s, char *err,
 			 size_t err_bytes)
 {
@@ -52,15 +74,17 @@ int schedule_state_write(const struct vm_config *cfg, const struct schedule_stat
 			      (json_int_t)s->newest_time, "failed", (json_int_t)s->failed, "why",
 			      printable(s->why), "told_day", s->told_day, "is_unreachable",
 			      s->is_unreachable);
-	char path[PATH_MAX], *text = json_dumps(j, 0);
+	char *text = json_dumps(j, 0);
 	int rc;
 
-	(void)mkdir(cfg->run_dir, 0755); /* it mostly exists */
-	schedule_state_path(cfg, path);
-	rc = text == NULL ? -EILSEQ : durable_file_write(path, text, strlen(text));
-	free(text);
 	json_decref(j);
-	return rc < 0 ? set_err(err, err_bytes, rc, "%s: %s", path, strerror(-rc)) : 0;
+	if (text == NULL)
+		return set_err(err, err_bytes, -EILSEQ, "%s is not UTF-8", cfg->archive_dir);
+	rc = store_in(cfg->run_dir, 0755, cfg, text, err, err_bytes);
+	if (rc == 0)
+		rc = store_in(cfg->state_dir, 0700, cfg, text, err, err_bytes);
+	free(text);
+	return rc;
 }
 
 const char *schedule_text(const struct vm_config *cfg, const struct schedule_state *s, char *text,
