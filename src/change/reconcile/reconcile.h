@@ -25,8 +25,8 @@ typedef void reconcile_report(const void *ctx, bool is_error, const char *line);
 
 struct recipients;
 
-/* All nodes get these recipients of alerts, and try them; with nullptr they try their own.  The array `done`
- * gets the nodes' names. */
+/* All nodes get these recipients of alerts, and try them if they are new; with nullptr they try their own.
+ * The array `done` gets the nodes' names. */
 [[nodiscard]] enum ctl_exit alerts_install(const struct ctl *ctl, const struct recipients *to,
 					   json_t *done, char *err, size_t err_bytes);
 json_t *recipients_to_json(const struct recipients *r); /* nullptr: out of memory */
@@ -41,9 +41,12 @@ MESSAGE(address_request, (TEXT, address, NEEDED));
 MESSAGE(address_reply, (BOOL, has, NEEDED), (TEXT, near, NEEDED));
 NODE_DECLARE(address, address_request, address_reply);
 
-/* It installs `recipients`, and with `test`, this node's name, tries them. */
-MESSAGE(alerts_request, (TEXTS, recipients, OPTIONAL), (TEXT, test, OPTIONAL));
-MESSAGE(alerts_reply, (BOOL, is_set, OPTIONAL));
+/* It installs `recipients`, and with `test`, this node's name, tries them.  With `once` a node that
+ * has them already tries only those whose last message has failed.  0.5.0 ignores that, and so sets only `is_set`. */
+MESSAGE(alerts_request, (TEXTS, recipients, OPTIONAL), (TEXT, test, OPTIONAL),
+	(BOOL, once, OPTIONAL));
+MESSAGE(alerts_reply, (BOOL, is_set, OPTIONAL), (BOOL, is_unchanged, OPTIONAL),
+	(BOOL, has_sent_nothing, OPTIONAL));
 NODE_DECLARE(alerts, alerts_request, alerts_reply);
 
 /* With `key` it replaces the witnesses' key.  With `start` the witness runs afterwards. */
