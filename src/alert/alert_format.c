@@ -25,7 +25,7 @@ const char *alert_member(const json_t *message, const char *key)
 static bool is_good_news(const json_t *m)
 {
 	static const enum alert good[] = { ALERT_REGAINED, ALERT_CONTACT, ALERT_TEST,
-					   ALERT_ARCHIVED };
+					   ALERT_ARCHIVED, ALERT_UP };
 
 	for (size_t i = 0; i < ARRAY_LEN(good); i++)
 		if (strcmp(alert_member(m, "event"), alert_to_str(good[i])) == 0)

@@ -4,6 +4,8 @@
 
 #include <fcntl.h>
 #include <gnutls/gnutls.h>
+#include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -26,7 +28,7 @@
 
 json_t *alert_message(enum alert what, const char *vm, const char *node, const char *text)
 {
-	char when[32], id[128], line[512];
+	char when[32], id[128], line[ALERT_TEXT_BYTES];
 	struct timespec now;
 	struct tm tm;
 
@@ -38,6 +40,15 @@ json_t *alert_message(enum alert what, const char *vm, const char *node, const c
 	replace_unprintable(line, strlen(line));
 	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "event", alert_to_str(what), "vm", vm,
 			 "node", node, "time", when, "id", id, "text", line);
+}
+
+const char *alert_remusctl(char *path)
+{
+	char exe[PATH_MAX - 16] = "";
+	const bool is_known = readlink("/proc/self/exe", exe, sizeof(exe) - 1) > 0;
+
+	snprintf(path, PATH_MAX, "%s/remusctl", is_known ? dirname(exe) : REMUS_SBINDIR);
+	return path;
 }
 
 /* The exit status, with the first line of the output in `said`; or -errno with `f`. */
@@ -166,14 +177,14 @@ static int mail(const char *to, const json_t *message, struct alert_failure *f)
 static int call(const char *url, const json_t *message, struct alert_failure *f)
 {
 	json_t *j = json_pack("{s:s, s:O}", "to", url, "message", message);
-	char said[SAID_BYTES], *cause, *input = json_dumps(j, 0);
+	char program[PATH_MAX], said[SAID_BYTES], *cause, *input = json_dumps(j, 0);
 	int rc;
 
 	json_decref(j);
 	if (input == NULL)
 		return FAIL(f, -ENOMEM, "out of memory");
 	rc = run((struct child_run){ .argv = ARGS("remusctl", "alert", "post"),
-				     .program = "/proc/self/exe" },
+				     .program = alert_remusctl(program) },
 		 input, "HTTP", said, f);
 	free(input);
 	if (rc <= 0)

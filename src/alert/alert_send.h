@@ -11,6 +11,7 @@
 #define ALERT_SEND_MS 10000
 #define ALERT_SENDMAIL "/usr/sbin/sendmail"
 #define ALERT_WHY_BYTES 400
+#define ALERT_TEXT_BYTES 768 /* a mail's line has at most 998 (RFC 5322) */
 
 struct alert_failure {
 	bool is_final;	     /* the recipient has refused the message, and would do so again */
@@ -20,7 +21,9 @@ struct alert_failure {
 
 /* What a webhook gets; remus-metrics(8) has its members.  `text` is one line.  NULL: out of memory. */
 json_t *alert_message(enum alert what, const char *vm, const char *node, const char *text);
-/* For remusctl only.  Blocks for at most ALERT_SEND_MS.  0 once the webhook or sendmail has accepted it,
+/* The remusctl beside this program, in a build as in a package; `path` has PATH_MAX bytes. */
+const char *alert_remusctl(char *path);
+/* Not for remusd.  Blocks for at most ALERT_SEND_MS.  0 once the webhook or sendmail has accepted it,
  * or -errno with `f`. */
 int alert_send(const char *to, const json_t *message, struct alert_failure *f);
 /* `remusctl alert post`: the call of a webhook is a new process without keys or rights, for it reads

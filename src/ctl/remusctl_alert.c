@@ -8,6 +8,8 @@
 #include "alert_send.h"
 #include "background.h"
 #include "change/reconcile/reconcile.h"
+#include "config_value.h"
+#include "inspect/lookout/lookout.h"
 #include "log.h"
 #include "oom.h"
 #include "recipients.h"
@@ -69,6 +71,25 @@ static enum ctl_exit send_queue(const char *queue, const char *config_dir, char 
 	return rc < 0 ? CTL_REFUSED : CTL_DONE;
 }
 
+/* For remusd: VM EVENT PEER SECONDS. */
+static enum ctl_exit find_excuse(const struct ctl *own, char *const *args, char *err,
+				 size_t err_bytes)
+{
+	struct lookout_inquiry q = { .into = ALERT_LOST, .peer = args[2] };
+	struct ctl ctl = *own;
+
+	ctl.vm = args[0];
+	if (same(args[1], alert_to_str(ALERT_SILENT)))
+		q.into = ALERT_SILENT;
+	if (!same(args[1], alert_to_str(q.into)) ||
+	    parse_uint(args[3], 0, INT32_MAX, &q.lasted_s) < 0)
+		return set_err(err, err_bytes, CTL_USAGE, "'alert excuse' is for remusd only");
+	(void)oom_become_ordinary(); /* it works either way */
+	if (lookout_excuses(&ctl, &q))
+		return CTL_DONE;
+	return set_err(err, err_bytes, CTL_REFUSED, "no planned work explains it");
+}
+
 enum ctl_exit ctl_alert(const struct ctl *ctl, char *err, size_t err_bytes)
 {
 	const bool off = cli.n_more == 1 && strcmp(cli.more[0], "off") == 0;
@@ -78,6 +99,8 @@ enum ctl_exit ctl_alert(const struct ctl *ctl, char *err, size_t err_bytes)
 		return show_recipients(ctl, err, err_bytes);
 	if (cli.n_more == 2 && strcmp(cli.more[0], "send") == 0)
 		return send_queue(cli.more[1], ctl->config_dir, err, err_bytes);
+	if (cli.n_more == 5 && strcmp(cli.more[0], "excuse") == 0)
+		return find_excuse(ctl, cli.more + 1, err, err_bytes);
 	if (cli.n_more == 1 && strcmp(cli.more[0], "post") == 0)
 		alert_post();
 	if (cli.n_more == 1 && strcmp(cli.more[0], "test") == 0)

@@ -23,6 +23,12 @@ src_inspect_libinspect_a_SOURCES = \
 	src/inspect/doctor/estimate_qemu.h \
 	src/inspect/doctor/estimate_sample.c \
 	src/inspect/doctor/estimate_sample.h \
+	src/inspect/lookout/lookout.c \
+	src/inspect/lookout/lookout.h \
+	src/inspect/lookout/lookout_count.c \
+	src/inspect/lookout/lookout_hosts.c \
+	src/inspect/lookout/lookout_plans.c \
+	src/inspect/lookout/lookout_priv.h \
 	src/inspect/overview/overview.c \
 	src/inspect/overview/overview.h \
 	src/inspect/overview/overview_host.c \

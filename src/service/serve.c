@@ -4,7 +4,8 @@
  *
  *	listener ─┬─ a process for each connection ── TLS, unprivileged
  *	          ├─ a process that gives the VMs the site's settings
- *	          '─ a process that settles interrupted changes, while there are any
+ *	          ├─ a process that settles interrupted changes, while there are any
+ *	          '─ a process for each look at whether the VMs serve, if anybody gets alerts
  *
  * The listener reads neither the network nor a key, so a connection's processes know one key.
  * admission.h bounds the processes that callers without a key can cause.
@@ -27,13 +28,13 @@
 #include <unistd.h>
 
 #include "admission.h"
-#include "alert_send.h"
 #include "background.h"
 #include "change/site/site.h"
 #include "child_run.h"
 #include "cluster_key.h"
 #include "config_value.h"
 #include "core_dump.h"
+#include "inspect/lookout/lookout.h"
 #include "log.h"
 #include "node/node_group.h"
 #include "node/node_witness.h"
@@ -49,6 +50,7 @@
 #define SEND_MS 30000
 #define SETTLE_EVERY_MS 2000
 #define LOG_EVERY_MS 1000
+#define LOOK_MS_MAX 100000
 
 /* A place's word in shared memory is its connection's serial number, until the connection's process
  * makes it PROVEN or the listener makes it DISPLACED.  Only the first of them succeeds, so no process
@@ -66,8 +68,8 @@ struct server {
 	_Atomic uint64_t *word;
 	uint64_t log_at_ms;
 	unsigned int unlogged;
-	pid_t settler;
-	uint64_t settle_at_ms;
+	pid_t settler, lookout;
+	uint64_t settle_at_ms, look_at_ms;
 	pid_t site_pid;
 	struct site_keeper site;
 };
@@ -221,11 +223,10 @@ static unsigned int each_change(const struct ctl *ctl, bool act)
 
 /* ---- the listener ---- */
 
-enum { FOR_CHANGES = -1, FOR_SITE = -2 }; /* in place of a connection's place */
-
 struct work {
 	const struct server *server;
-	int place, fd;
+	enum { WORK_SERVE, WORK_SITE, WORK_SETTLE, WORK_LOOK } kind;
+	int place, fd; /* these three are of a connection */
 	const char *host;
 };
 
@@ -240,18 +241,25 @@ static int work(void *ctx)
 		qb_log(LOG_ERR, "madvise: %s", strerror(errno));
 		return 1;
 	}
-	if (w->host != NULL)
+	switch (w->kind) {
+	case WORK_SERVE:
 		serve_connection(w->server, w->place, w->fd, w->host);
-	else if (w->place == FOR_SITE)
+		break;
+	case WORK_SITE:
 		return !site_keep(w->server->ctl);
-	else
+	case WORK_SETTLE:
 		(void)each_change(w->server->ctl, true);
+		break;
+	case WORK_LOOK:
+		lookout_look(w->server->ctl->config_dir);
+		break;
+	}
 	return 0;
 }
 
-static pid_t start_child(struct server *s, int place, int fd, const char *host)
+static pid_t start_child(struct work w)
 {
-	pid_t pid = child_call(work, &(struct work){ s, place, fd, host }, SIGKILL);
+	pid_t pid = child_call(work, &w, SIGKILL);
 
 	if (pid < 0)
 		qb_log(LOG_ERR, "cannot fork: %s", strerror(-pid));
@@ -284,6 +292,8 @@ static void reap(struct server *s)
 		}
 		if (pid == s->settler)
 			s->settler = 0;
+		if (pid == s->lookout)
+			s->lookout = 0;
 		for (int i = 0; i < CONNECTIONS_MAX; i++)
 			if (s->pid[i] == pid)
 				free_place(s, i);
@@ -343,7 +353,7 @@ static void accept_one(struct server *s)
 	}
 	s->serial[place] = ++s->last_serial;
 	atomic_store(&s->word[place], s->serial[place]);
-	pid = start_child(s, place, fd, host);
+	pid = start_child((struct work){ s, WORK_SERVE, place, fd, host });
 	close(fd);
 	if (pid < 0)
 		return;
@@ -357,16 +367,32 @@ static void start_settler(struct server *s)
 		return;
 	s->settle_at_ms = now_boot_ms() + SETTLE_EVERY_MS;
 	if (each_change(s->ctl, false) > 0)
-		s->settler = start_child(s, FOR_CHANGES, -1, NULL);
+		s->settler = start_child((struct work){ .server = s, .kind = WORK_SETTLE });
 }
 
 static void start_site_keeper(struct server *s)
 {
 	if (s->site_pid > 0 || !site_keeper_is_due(&s->site, s->ctl->config_dir))
 		return;
-	s->site_pid = start_child(s, FOR_SITE, -1, NULL);
+	s->site_pid = start_child((struct work){ .server = s, .kind = WORK_SITE });
 	if (s->site_pid < 0)
 		site_keeper_ended(&s->site, false);
+}
+
+/* A look that hangs must not be the last one. */
+static void start_lookout(struct server *s)
+{
+	const uint64_t now_ms = now_boot_ms();
+
+	if (s->lookout > 0 && now_ms >= s->look_at_ms + LOOK_MS_MAX) {
+		qb_log(LOG_WARNING, "a look at whether the VMs serve hangs, and is given up");
+		(void)kill(s->lookout, SIGKILL); /* it is not reaped yet, so it exists */
+		s->look_at_ms = now_ms;
+	}
+	if (s->lookout > 0 || now_ms < s->look_at_ms || faccessat(s->dir, "alerts", F_OK, 0) < 0)
+		return;
+	s->look_at_ms = now_ms + LOOKOUT_EVERY_MS;
+	s->lookout = start_child((struct work){ .server = s, .kind = WORK_LOOK });
 }
 
 /* On all addresses: those of the VMs' node lines change, and a new VM has none here yet. */
@@ -425,6 +451,7 @@ static enum ctl_exit serve(const struct ctl *ctl, int parent, char *err, size_t 
 
 		start_settler(&s);
 		start_site_keeper(&s);
+		start_lookout(&s);
 		called = poll(&p, 1, SETTLE_EVERY_MS) > 0;
 		reap(&s);
 		if (called)
@@ -455,8 +482,6 @@ int main(int argc, char **argv)
 	enum ctl_exit x;
 	int parent = -1;
 
-	if (argc == 3 && strcmp(argv[1], "alert") == 0 && strcmp(argv[2], "post") == 0)
-		alert_post(); /* alert_send() executes its caller's program */
 	for (int option; (option = getopt_long(argc, argv, "hV", options, nullptr)) != -1;) {
 		if (option == 'C')
 			ctl.config_dir = optarg;

@@ -78,6 +78,8 @@ src_libremus_a_SOURCES += \
 	src/vm/report/on_change.h \
 	src/vm/report/vm_alerts.c \
 	src/vm/report/vm_alerts.h \
+	src/vm/report/vm_fate.c \
+	src/vm/report/vm_fate.h \
 	src/vm/report/vm_cluster.c \
 	src/vm/report/vm_console.c \
 	src/vm/report/vm_fitness.c \

@@ -15,13 +15,17 @@ for wrong in admin '|/bin/sh@x' 'a@b,c@d' ftp://example.com http:// $'a@example.
 	admin_gives a 2 'is no recipient: write one such as' alert "$wrong"
 done
 admin_gives a 1 'cannot send to the webhook at 198.51.100.1:8080: HTTP has failed: .*301' alert "$HOOK/moved"
-admin_gives a 1 'there is no /usr/sbin/sendmail' alert admin@example.com
+for _ in first again; do
+	admin_gives a 1 'there is no /usr/sbin/sendmail' alert admin@example.com
+done
 doctor_says '^warn +alerts +there is no /usr/sbin/sendmail'
 printf '#!/bin/sh\ncat >>%s/mail\n' "$dir" >/usr/sbin/sendmail
 chmod +x /usr/sbin/sendmail
 for n in a b; do
 	admin_gives $n 0 'a test message is sent' alert "$HOOK/flaky" "$HOOK/good" mailto:admin@example.com
 done
+admin_gives a 0 'has these recipients already' alert "$HOOK/flaky" "$HOOK/good" admin@example.com
+admin_gives a 0 '"changed": *false' alert "$HOOK/flaky" "$HOOK/good" admin@example.com --json
 [ "$(grep -c ' test ' "$dir/hook.log"),$(grep -c '^Subject: test' "$dir/mail")" = 4,2 ] || fail "no tests came"
 [ "$(stat -c %a "$dir/a/alerts")" = 600 ] || fail "others can read the webhooks' secrets"
 admin_gives a 0 "^$HOOK/flaky.$HOOK/good.admin@example.com\$" alert
@@ -69,8 +73,10 @@ for path in /good /flaky; do
 	done
 done
 out=$(<"$dir/mail")
-says '^To: admin@example.com$' '^Subject: vm1 runs on a without protection: .' '^  remusctl status vm1$'
+says '^To: admin@example.com$' '^Subject: vm1 runs on a without protection: .' 'clients get no replies; next step' '^  remusctl status vm1$'
 [ "$(grep -c '^Subject: vm1' <<<"$out")" = 5 ] || fail "mail: $out"
 
+admin_gives a 0 '"changed": *true' alert off --json
+admin_gives a 0 '"changed": *false' alert off --json
 admin_gives a 0 'alerts are off' alert off
 doctor_says '^warn +alerts +nobody is told'

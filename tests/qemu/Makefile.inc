@@ -32,6 +32,7 @@ QEMU_SH = \
 	tests/qemu/test_guest_clock.sh \
 	tests/qemu/test_guest_clock_tcg.sh \
 	tests/qemu/test_guest_incidents.sh \
+	tests/qemu/test_alert_crashes.sh \
 	tests/qemu/test_guest_log.sh \
 	tests/qemu/test_guest_pit.sh \
 	tests/qemu/test_image_stalls.sh \

@@ -1,18 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* schedule_run.c - one look of the timer at one VM; see schedule.h. */
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "alert_queue.h"
+#include "alert_raise.h"
 #include "alert_send.h"
 #include "archive/archive.h"
 #include "archive/snapshot_source.h"
-#include "child_run.h"
-#include "recipients.h"
 #include "schedule.h"
 #include "util.h"
-
-#define START_MS 10000
 
 /* In memory that the job shares. */
 struct look {
@@ -205,32 +202,20 @@ static enum ctl_exit look(const struct ctl *ctl, void *ctx, char *err, size_t er
 static void send_alert(const struct ctl *ctl, const struct vm_config *cfg, enum alert what,
 		       const char *state)
 {
-	char node[HOST_NAME_MAX + 1] = "", text[1800], queue[PATH_MAX], why[PATH_MAX + 256];
-	struct recipients r;
-	json_t *message;
-	int rc = recipients_read(&r, ctl->config_dir, why, sizeof(why));
+	const struct alert_place at = { ctl->config_dir, cfg->run_dir, cfg->name };
+	char node[HOST_NAME_MAX + 1] = "", text[1800], why[PATH_MAX + 256];
+	json_t *messages;
 
-	if (rc < 0 && rc != -ENOENT)
-		ctl_warn("%s", why);
 	(void)gethostname(node, sizeof(node) - 1); /* a long name is cut */
 	snprintf(text, sizeof(text), "the archives of %s, seen from %s: %s", cfg->name, node,
 		 state);
-	message = alert_message(what, cfg->name, node, text);
-	for (unsigned int i = 0; i < r.n; i++) {
-		rc = alert_queue_add(cfg->run_dir, cfg->name, r.to[i], message, queue);
-		if (rc < 0)
-			ctl_warn("cannot queue an alert in %s: %s", queue, strerror(-rc));
-		else if (child_check((struct child_run){ .argv = ARGS("remusctl", "--config-dir",
-								      ctl->config_dir, "alert",
-								      "send", queue),
-							 .program = "/proc/self/exe",
-							 .in = CHILD_NULL,
-							 .out = CHILD_NULL,
-							 .timeout_ms = START_MS },
-				     "remusctl alert", why, sizeof(why)) < 0)
-			ctl_warn("%s", why);
-	}
-	json_decref(message);
+	(void)mkdir(cfg->run_dir, 0755); /* it exists unless no remusd has run since the boot */
+	messages = json_pack("[o]", alert_message(what, cfg->name, node, text));
+	if (messages == nullptr)
+		ctl_warn("cannot make an alert: out of memory");
+	else if (alert_raise(at, messages, nullptr, why, sizeof(why)) < 0)
+		ctl_warn("%s", why);
+	json_decref(messages);
 }
 
 /* Once a day while it lasts. */
