@@ -41,6 +41,7 @@ PAIR_SH = \
 	tests/pair/test_set_peer.sh \
 	tests/pair/test_advice.sh \
 	tests/pair/test_alert_cable.sh \
+	tests/pair/test_alert_outages.sh \
 	tests/pair/test_alert_services.sh \
 	tests/pair/test_alerts.sh \
 	tests/pair/test_apply.sh \

@@ -262,8 +262,10 @@ void vm_watch_repairs(struct vm *vm, const struct verify_status *v)
 
 void vm_watch_shut_down(struct vm *vm)
 {
-	if (vm->watch != NULL)
-		history_set_kind(vm->watch->history, HISTORY_SHUT_DOWN);
+	if (vm->watch == NULL)
+		return;
+	history_set_kind(vm->watch->history, HISTORY_SHUT_DOWN);
+	vm_alerts_shut_down(vm->watch->alerts);
 }
 
 void vm_watch_peer_left(struct vm *vm)
