@@ -33,9 +33,11 @@ static int note(json_t *newest, const char *path, const char *name)
 static int search(const char *dir, unsigned int depth, json_t *newest)
 {
 	DIR_AUTO DIR *d = opendir(dir);
-	int rc = d == nullptr ? -errno : 0;
 	char path[PATH_MAX];
+	int rc = 0;
 
+	if (d == nullptr)
+		return -errno;
 	for (const struct dirent *e; rc == 0 && (errno = 0, e = readdir(d)) != nullptr;) {
 		if (e->d_name[0] == '.')
 			continue;

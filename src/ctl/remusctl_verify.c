@@ -11,13 +11,13 @@
 #define BAR_CELLS 20
 #define LINE_EVERY_MS 10000u /* of progress, where standard error is no terminal */
 
-static const char *show_time(long long at, char *buf, size_t bytes)
+static const char *show_time(uint64_t at, char *buf, size_t bytes)
 {
 	time_t t = (time_t)at;
 	struct tm tm;
 
 	if (localtime_r(&t, &tm) == NULL || strftime(buf, bytes, "%Y-%m-%d %H:%M", &tm) == 0)
-		snprintf(buf, bytes, "%lld", at);
+		snprintf(buf, bytes, "%ju", (uintmax_t)at);
 	return buf;
 }
 
@@ -45,27 +45,24 @@ static void put_result(FILE *f, const json_t *v)
 bool show_verified(FILE *f, const char *before, const json_t *status)
 {
 	const json_t *v = json_object_get(status, "verify");
-	const char *state = verify_report_of(v).state;
+	const struct verify_report vs = verify_report_of(v);
+	const char *state = vs.state;
 	bool idle = strcmp(state, "idle") == 0;
 	char when[40];
 
 	if (*state == '\0' || strcmp(state, "none") == 0)
 		return false;
 	fprintf(f, "%s%s", before,
-		verify_report_of(v).completed_at == 0 ?
-			"never" :
-			show_time(verify_report_of(v).completed_at, when, sizeof(when)));
+		vs.completed_at == 0 ? "never" : show_time(vs.completed_at, when, sizeof(when)));
 	if (!idle)
 		fprintf(f, "; %s at %d %%", state,
-			verify_percent((double)verify_report_of(v).done_bytes,
-				       (double)verify_report_of(v).total_bytes));
-	if (verify_report_of(v).differed_bytes > 0 ||
-	    (idle && verify_report_of(v).completed_at != 0)) {
+			verify_percent((double)vs.done_bytes, (double)vs.total_bytes));
+	if (vs.differed_bytes > 0 || (idle && vs.completed_at != 0)) {
 		fputs(": ", f);
 		put_result(f, v);
 	}
-	if (idle && verify_report_of(v).due_at != 0)
-		fprintf(f, "; next %s", show_time(verify_report_of(v).due_at, when, sizeof(when)));
+	if (idle && vs.due_at != 0)
+		fprintf(f, "; next %s", show_time(vs.due_at, when, sizeof(when)));
 	return true;
 }
 

@@ -26,7 +26,7 @@ TIMEOUT_S = 120
 NOT_HARMLESS = {"start", "move", "shutdown", "reset", "stop", "keep", "activate", "demote",
                 "alone", "restore", "resize", "source", "remove", "edit", "serve", "apply",
                 "attach", "detach", "insert", "eject", "wake", "qualify", "adopt", "reconcile",
-                "alert", "schedule", "restart"}
+                "alert", "schedule", "restart", "site"}
 
 # A weight, the arguments, and the refusal that is in order: anywhere, or only on the backup.
 Form = collections.namedtuple("Form", "weight words refusal backup_refusal", defaults=(None, None))
