@@ -13,7 +13,8 @@ static bool is_connected_backup(const struct ctl *ctl)
 	char ignored[8]; /* the command itself reports it */
 	bool is = ctl_request(ctl, json_pack("{s:s}", "cmd", "status"), &s, ignored,
 			      sizeof(ignored)) == CTL_DONE &&
-		  status_view(s).role == SEEN_BACKUP && (status_view(s).link_up || cli.on);
+		  status_view(s).role == SEEN_BACKUP &&
+		  (status_view(s).link_up || cli.on || cli.off);
 
 	json_decref(s);
 	return is;
