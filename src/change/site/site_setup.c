@@ -132,10 +132,11 @@ static int join(struct site_work *w, const struct site_host *third,
 {
 	const char *why = nullptr;
 
+	/* Not "systemctl clean": it needs D-Bus, which a small machine may lack. */
 	if (w->args->resets_witness &&
 	    site_type(
 		    w, third,
-		    "systemctl stop remus-witness && systemctl clean --what=state remus-witness && rm -f " WITNESS_KEY_FILE) <
+		    "systemctl stop remus-witness && rm -rf /var/lib/remus-witness/* " WITNESS_KEY_FILE) <
 		    0)
 		return -EIO;
 	if (site_pipe(w, "remus-witness --print-key", third, "remus-witness --join") < 0)
