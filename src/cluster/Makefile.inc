@@ -18,10 +18,12 @@ src_cluster_libdecide_a_SOURCES = \
 	src/cluster/decide/destroy.c \
 	src/cluster/decide/events.c \
 	src/cluster/decide/facts.h \
+	src/cluster/decide/failover.c \
 	src/cluster/decide/failures.c \
 	src/cluster/decide/follow.c \
 	src/cluster/decide/held.c \
 	src/cluster/decide/leave.c \
+	src/cluster/decide/maintenance.c \
 	src/cluster/decide/monitor.c \
 	src/cluster/decide/notify.c \
 	src/cluster/decide/peer.c \
@@ -73,12 +75,15 @@ src_cluster_libagent_a_SOURCES = \
 	src/cluster/model/cluster_facts.c \
 	src/cluster/model/cluster_fencing.c \
 	src/cluster/model/cluster_fencing.h \
+	src/cluster/model/cluster_geo.c \
+	src/cluster/model/cluster_geo.h \
 	src/cluster/model/cluster_locations.c \
 	src/cluster/model/cluster_objection.h \
 	src/cluster/model/cluster_order.c \
 	src/cluster/model/cluster_order.h \
 	src/cluster/model/cluster_placement.c \
 	src/cluster/model/cluster_placement.h \
+	src/cluster/model/cluster_quorum.c \
 	src/cluster/model/cluster_relations.c \
 	src/cluster/model/cluster_relations.h \
 	src/cluster/model/cluster_schedule.c \

@@ -41,6 +41,7 @@
 #define PCMK_QUERY_ATTRIBUTE(name) ARGS("attrd_updater", "-Q", "-A", "-n", name)
 #define PCMK_SET_ATTRIBUTE(name, value, delay_s) \
 	PCMK_ATTRIBUTE(name, (value) == nullptr ? "-D" : "-B", value, "-d", delay_s)
+#define PCMK_SET_ATTRIBUTE_ON(node, name, value) PCMK_ATTRIBUTE(name, "-U", value, "-N", node)
 #define PCMK_SET_PRIVATE(name, value) \
 	PCMK_ATTRIBUTE(name, "--private", (value) == nullptr ? "-D" : "-U", value)
 #define PCMK_SET_PRIVATE_ON(node, name, value) \
@@ -94,6 +95,14 @@
 #define PCMK_PLAN                                                                        \
 	ARGS("crm_simulate", "--live-check", "--run", "--output-as=xml", "--save-graph", \
 	     "/dev/stdout")
+#define PCMK_PLAN_WITHOUT(node)                                                               \
+	ARGS("crm_simulate", "--live-check", "--node-fail", node, "--run", "--output-as=xml", \
+	     "--save-graph", "/dev/stdout")
+#define COROSYNC_VOTES ARGS("corosync-quorumtool", "-s")
+
+/* ---- fencing; it returns once that is over ---- */
+
+#define PCMK_FENCE(node, reboots) ARGS("stonith_admin", (reboots) ? "--reboot" : "--fence", node)
 
 /* ---- the shells ---- */
 

@@ -3,6 +3,7 @@
 
 src_libremus_a_SOURCES += \
 	src/lib/byte_order.h \
+	src/lib/cluster_obstacle.h \
 	src/lib/compression.c \
 	src/lib/compression.h \
 	src/lib/discard.c \

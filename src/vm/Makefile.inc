@@ -81,6 +81,7 @@ src_libremus_a_SOURCES += \
 	src/vm/report/vm_fate.c \
 	src/vm/report/vm_fate.h \
 	src/vm/report/vm_cluster.c \
+	src/vm/report/vm_cluster.h \
 	src/vm/report/vm_console.c \
 	src/vm/report/vm_fitness.c \
 	src/vm/report/vm_guest_agent.c \

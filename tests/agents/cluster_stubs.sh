@@ -49,6 +49,7 @@ stubs_make() {
 		r=${OCF_RESOURCE_INSTANCE%%:*}
 		echo "<cib crm_feature_set='3.16.2'><configuration><crm_config><cluster_property_set id='remus'>"
 		for f in "$stubs"/config/*; do [ ! -e "$f" ] || pair "${f##*/}" "$f"; done
+		echo "<nvpair name='stonith-watchdog-timeout' value='10s'/>" # in place of a fence device
 		echo "</cluster_property_set></crm_config><resources>"
 		part resources
 		p="<primitive id='$r'><meta_attributes>$(part primitive)</meta_attributes></primitive>"
@@ -112,6 +113,7 @@ stubs_make() {
 		cat "$stubs/located" 2>/dev/null
 		exit 0
 		;;
+	corosync-quorumtool) exit 1 ;;
 	crm_mon | stonith_admin)
 		echo "<result>$(cat "$stubs/mon" "$stubs/failures" 2>/dev/null)</result>"
 		exit 0
@@ -151,7 +153,8 @@ stubs_make() {
 	END
 	chmod 755 "$STUBS/bin/stub"
 	local tool
-	for tool in attrd_updater crm_attribute crm_node crm_resource crm_mon cibadmin stonith_admin; do
+	for tool in attrd_updater crm_attribute crm_node crm_resource crm_mon cibadmin stonith_admin \
+		corosync-quorumtool; do
 		ln -sf stub "$STUBS/bin/$tool"
 	done
 }

@@ -78,11 +78,17 @@ vm_protected() {
 		unpromoted "$1-clone" "$(other "$p")"
 }
 
+# Two of three nodes have no vote to spare, which a VM without witnesses needs to be "protected".
+is_protected_but_for_quorum() { # VM NODE
+	[ "$(vm_value "$1" "$2" '.state == "protected" or
+		(.peer_resumes and (.unfit | contains("would lose its quorum")))')" = true ]
+}
+
 # The first VM is protected on two nodes, none of which is NODE; into P and B.
 protected_without() { # NODE
 	local vm=${VMS[0]}
 	P=$(where_promoted "$vm-clone")
-	[[ $P =~ ^[a-z]+$ && $P != "$1" ]] && [ "$(vm_value "$vm" "$P" .state)" = protected ] &&
+	[[ $P =~ ^[a-z]+$ && $P != "$1" ]] && is_protected_but_for_quorum "$vm" "$P" &&
 		B=$(vm_value "$vm" "$P" .peer) && [ "$B" != "$1" ] && unpromoted "$vm-clone" "$B"
 }
 

@@ -225,6 +225,7 @@ tests_sim_agent_sim_SOURCES = \
 	tests/sim/agent/rules_agent.c \
 	tests/sim/agent/scheduler.c \
 	tests/sim/agent/snapshots.c \
+	tests/sim/agent/stories.c \
 	tests/sim/agent/tasks.c \
 	tests/sim/agent/tools.c \
 	tests/sim/agent/twin.c \
@@ -236,8 +237,11 @@ tests_sim_agent_sim_SOURCES = \
 # The seams of rules.c.
 AGENT_RULES_WRAP = \
 	-Wl,--wrap=agent_pacemaker_step \
+	-Wl,--wrap=agent_read \
+	-Wl,--wrap=agent_write \
 	-Wl,--wrap=arbiter_census_outlook \
 	-Wl,--wrap=boot_choose \
+	-Wl,--wrap=cib_geo_ticket \
 	-Wl,--wrap=discard_decide \
 	-Wl,--wrap=disks_may_overwrite \
 	-Wl,--wrap=fence_guard_judge \
@@ -245,6 +249,7 @@ AGENT_RULES_WRAP = \
 	-Wl,--wrap=primary_could_switch_over \
 	-Wl,--wrap=progress_is_behind \
 	-Wl,--wrap=progress_proves \
+	-Wl,--wrap=ra_is_left_alone \
 	-Wl,--wrap=ra_leave \
 	-Wl,--wrap=ra_rivals \
 	-Wl,--wrap=ra_why_awaits_peer \

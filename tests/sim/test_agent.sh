@@ -23,6 +23,7 @@ sim agent_sim
 holds --schedules 250 --seed 1
 happened events faults boots handovers takeovers refusals shutdowns fenced vetoes commands promises
 happened resyncs partial_resyncs rescues reinstalls rollbacks renewals
+happened revocations nights maintenances spares_refused
 REMUS_SIM_SLOW_TICKETS=1 holds --schedules 60 --seed 1
 holds --neighbours --schedules 250 --seed 1 # each cluster once
 happened outages comparisons refusals named last_copy

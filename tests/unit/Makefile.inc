@@ -17,6 +17,7 @@ UNIT_TESTS = \
 	tests/unit/config/test_config_devices \
 	tests/unit/cluster/test_cluster_constraints \
 	tests/unit/cluster/test_cluster_fencing \
+	tests/unit/cluster/test_cluster_outlook \
 	tests/unit/cluster/test_site \
 	tests/unit/cluster/test_agent_steps \
 	tests/unit/cluster/test_cluster_schedule \
@@ -259,6 +260,8 @@ tests_unit_config_test_config_devices_LDADD = $(UNIT_LIBS)
 
 tests_unit_cluster_test_cluster_constraints_SOURCES = tests/unit/cluster/test_cluster_constraints.c
 tests_unit_cluster_test_cluster_constraints_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
+tests_unit_cluster_test_cluster_outlook_SOURCES = tests/unit/cluster/test_cluster_outlook.c
+tests_unit_cluster_test_cluster_outlook_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
 tests_unit_cluster_test_cluster_fencing_SOURCES = tests/unit/cluster/test_cluster_fencing.c
 tests_unit_cluster_test_cluster_fencing_LDADD = $(AGENT_LIBS) $(CMOCKA_LIBS)
 

@@ -151,6 +151,10 @@ static struct outcome outcome_of(struct agent *a, const struct step *s)
 		return agent_set_peer(a, s->nodes);
 	case STEP_NOTE_UNFENCED:
 		return agent_note_unfenced(a, s->text);
+	case STEP_NOTE_OBSTACLE:
+		return same(s->text, agent_text(a, FILE_OBSTACLE)) ?
+			       DONE :
+			       agent_write(a, FILE_OBSTACLE, s->text);
 	case STEP_WRITE_HOOK:
 		return agent_write_hook(a);
 	case STEP_RENEW_HOOK:
@@ -213,8 +217,10 @@ static struct outcome outcome_of(struct agent *a, const struct step *s)
 		return agent_pacemaker_step(a, s, agent_report_failure, "report the failure");
 	case STEP_WRITE_STATISTICS:
 		return agent_pacemaker_step(a, s, agent_write_statistics, "show the statistics");
-	case STEP_REFRESH_LOST_NODE:
-		return agent_pacemaker_step(a, s, agent_refresh_lost_node, "remove the instance");
+	case STEP_REFRESH_NODE:
+		return agent_pacemaker_step(a, s, agent_refresh_node, "refresh the resource");
+	case STEP_FENCE:
+		return agent_pacemaker_step(a, s, agent_fence, "run the fencing");
 	case STEP_DELETE_UNIQUE_HISTORY:
 		return agent_pacemaker_step(a, s, agent_delete_unique_history,
 					    "remove the history of VM:0 and VM:1");

@@ -25,7 +25,7 @@ struct agent {
 	struct facts facts;
 	struct claim stored_ticket, cluster_ticket;
 	const char *value[PARAMETERS]; /* in force */
-	const char *scratch;	       /* of validate-all */
+	const char *scratch;	       /* of validate-all, or a probe */
 	const char *statistic[TOPICS]; /* told, and not yet shown in the CIB */
 
 	struct record record, on_disk;
@@ -122,7 +122,7 @@ struct outcome agent_pacemaker_step(struct agent *a, const struct step *s, agent
 agent_effect agent_tell, agent_hide_statistics, agent_refresh_attributes, agent_set_score;
 agent_effect agent_record_ticket, agent_set_option, agent_constrain, agent_block, agent_unblock;
 agent_effect agent_uninterleave, agent_end_evictions, agent_clean_up, agent_report_failure;
-agent_effect agent_write_statistics, agent_refresh_lost_node, agent_delete_unique_history;
+agent_effect agent_write_statistics, agent_refresh_node, agent_fence, agent_delete_unique_history;
 
 /* Takes `request`. */
 struct outcome agent_send(struct agent *a, json_t *request, int64_t timeout_s);

@@ -204,9 +204,8 @@ struct outcome agent_check_installation(struct agent *a)
 	if (!agent_has(a, FILE_CONFIG))
 		return REFUSED(a, "%s is missing on %s: copy it from the other node",
 			       a->value[P_CONFIG], a->cluster.self);
-	/* Its parameters may never be used, so validate-all overwrites no file of a running VM. */
-	if (a->facts.call.action == ACTION_VALIDATE &&
-	    (a->scratch = a->ops->scratch(a->ctx)) == NULL)
+	/* Its parameters may never be used, so only a start overwrites the files of a VM. */
+	if (a->facts.call.action != ACTION_START && (a->scratch = a->ops->scratch(a->ctx)) == NULL)
 		return (struct outcome){ .reply = REPLY_CANNOT_ASK,
 					 .why = "cannot make a temporary directory: see TMPDIR" };
 	return DONE;
@@ -221,12 +220,17 @@ static struct outcome check_file(struct agent *a, enum agent_file file)
 /* Exit code 3 is a problem that may pass, for which a start tries again.  2 is a node outside the pair. */
 struct outcome agent_check_host(struct agent *a)
 {
-	const struct agent_program check = { .argv = ARGS("remusd", "--check", "-c",
-							  agent_path(a, FILE_EFFECTIVE), "--node",
-							  a->cluster.self, a->cluster.vm) };
+	const struct agent_program check = {
+		.argv = ARGS("remusd", "--check", "-c", agent_path(a, FILE_EFFECTIVE), "--node",
+			     a->cluster.self, a->cluster.vm),
+		.timeout_s =
+			a->facts.call.is_probe ? (unsigned int)(a->facts.call.timeout_s + 1) / 2 : 0
+	};
 	const char *name = FORMAT(a, "remusd: %s", a->cluster.vm), *problems;
 	int code = agent_exec(a, check, &problems);
 
+	if (code == AGENT_TIMED_OUT)
+		return REFUSED(a, "remusd --check does not end: a file system may hang");
 	if (code != 1 && (code != 3 || a->facts.call.action == ACTION_START))
 		return DONE;
 	EACH_ITEM(line, a->pool, problems, "\n")

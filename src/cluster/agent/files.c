@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "agent_priv.h"
+#include "cluster_obstacle.h"
 
 static const char *own_file(struct agent *a, const char *ending)
 {
@@ -45,6 +46,8 @@ const char *agent_path(struct agent *a, enum agent_file file)
 		return own_file(a, "agent");
 	case FILE_UNFENCED:
 		return remusd_file(a, "unfenced");
+	case FILE_OBSTACLE:
+		return remusd_file(a, OBSTACLE_ENDING);
 	case FILE_AGAIN:
 		return remusd_file(a, "again");
 	case FILE_KEPT:
@@ -94,6 +97,7 @@ static void note_change(struct agent *a, enum agent_file file)
 		[FILE_HOOK] = SOURCE_CONFIGS,	   [FILE_CUT] = SOURCE_FILES,
 		[FILE_UNIT] = SOURCE_FILES,	   [FILE_RESTARTING] = SOURCE_FILES,
 		[FILE_UNFENCED] = SOURCE_FILES,	   [FILE_AGAIN] = SOURCE_FILES,
+		[FILE_OBSTACLE] = SOURCE_FILES,
 	};
 
 	assert(file < AGENT_FILES && outdates[file] != 0);

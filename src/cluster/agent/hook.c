@@ -3,7 +3,8 @@
  * hook.c - the script by which events reach the cluster without waiting for a monitor.
  *
  *	NAME.hook changed	remusd runs it when anything has changed (on_change)
- *	NAME.hook watch		waits for the end of remusd, by its lock; stop ends it
+ *	NAME.hook watch		waits for the end of remusd, by its lock, and has the agent look now and then;
+ *				stop ends it
  *	NAME.hook cut		runs while a primary waits for a backup out of reach
  *	NAME.hook taken		a guest was taken away from here: Pacemaker is to look
  *	NAME.hook resume	the peer is fenced (decide/takeover.c)
@@ -19,11 +20,18 @@
 
 /* How often a backup that stays out of reach is given up anew. */
 #define CUT_AGAIN_S "30"
+#define LOOK_EVERY_S "15"
 
 static const char body[] =
 	"queue() { exec 9>\"$STATE.queue\" && flock -w 30 9; }\n"
 	"case $1 in\n"
-	"watch) flock -s \"$LOCK\" true && queue && agent died ;;\n"
+	"watch)\n"
+	"	while flock -s -w " LOOK_EVERY_S
+	" -E 75 \"$LOCK\" true; code=$?; [ $code = 75 ]; do\n"
+	"		(exec 9>\"$STATE.queue\" && flock -n 9 && agent look)\n"
+	"	done\n"
+	"	[ $code = 0 ] && queue && agent died\n"
+	"	;;\n"
 	"changed) queue && agent changed ;;\n"
 	/* The latest cut counts: the watcher of an earlier one may be in a long pause. */
 	"cut)\n"

@@ -31,6 +31,7 @@ static const struct {
 	[TOPIC_RETRY] = { "retry", "0" },
 	[TOPIC_OWN_TICKET] = { "own-ticket", NULL },
 	[TOPIC_FOLLOWS] = { "follows", NULL },
+	[TOPIC_START_CHECK] = { "start-check", NULL },
 	[TOPIC_UNPROTECTED_SINCE] = { "unprotected_since", "2" },
 	[TOPIC_PEER] = { "peer", "5" },
 	[TOPIC_STATS] = { "stats", "5" },
@@ -74,6 +75,9 @@ struct outcome agent_tell(struct agent *a, const struct step *s)
 	bool deletes = s->text == NULL || s->text[0] == '\0';
 	struct outcome o;
 
+	if (s->nodes != 0 && topics[s->topic].delay_s != NULL)
+		return agent_do(a, PCMK_SET_ATTRIBUTE_ON(NODE(a, s->nodes),
+							 attribute_name(a, s->topic), s->text));
 	if (s->nodes != 0)
 		return agent_do(a, PCMK_SET_PRIVATE_ON(NODE(a, s->nodes),
 						       attribute_name(a, s->topic), s->text));
@@ -239,10 +243,19 @@ struct outcome agent_report_failure(struct agent *a, const struct step *s)
 }
 
 /* For an offline node it only deletes the resource's history from the CIB (send_lrm_rsc_op() in
- * tools/crm_resource_runtime.c, 2.1.5 to 3.0).  One that has returned meanwhile is probed again. */
-struct outcome agent_refresh_lost_node(struct agent *a, const struct step *s)
+ * tools/crm_resource_runtime.c, 2.1.5 to 3.0).  A member is probed again. */
+struct outcome agent_refresh_node(struct agent *a, const struct step *s)
 {
 	return agent_do(a, PCMK_REFRESH(a->cluster.resource, NODE(a, s->nodes)));
+}
+
+/* The DC records a fencing that it has not asked for, too (handle_fence_notification() in
+ * daemons/controld/controld_fencing.c). */
+struct outcome agent_fence(struct agent *a, const struct step *s)
+{
+	const char *action = cib_fencing_property(cluster_cib(&a->cluster), "action");
+
+	return agent_do(a, PCMK_FENCE(NODE(a, s->nodes), !is_one_of(action, "off poweroff")));
 }
 
 struct outcome agent_delete_unique_history(struct agent *a,

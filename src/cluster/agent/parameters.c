@@ -19,7 +19,7 @@ static const char *const actions[] = {
 	[ACTION_DIED] = "died",		  [ACTION_CUT] = "cut",
 	[ACTION_HELD] = "held",		  [ACTION_CHANGED] = "changed",
 	[ACTION_TAKEN] = "taken",	  [ACTION_RESUME] = "resume",
-	[ACTION_FORGIVE] = "forgive",
+	[ACTION_FORGIVE] = "forgive",	  [ACTION_LOOK] = "look",
 };
 
 static const struct {

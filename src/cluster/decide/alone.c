@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* alone.c - a guest without a connected backup seeks one.  Its output goes on meanwhile, once the cluster
- * has stopped or fenced the former one. */
+ * has stopped or fenced the former one, or that one knows that it must not take over. */
 #include "phases.h"
 
 /* How long remusd may take to notice that its peer is gone. */
@@ -43,15 +43,24 @@ static void try_again(struct turn *t)
 static void after_release(struct turn *t)
 {
 	if (is_done(t))
-		LOG(t, LOG_WARNING, "continues without a backup: %s is gone", NAME(t, t->peer));
+		LOG(t, LOG_WARNING, "continues without a backup: %s %s", NAME(t, t->peer),
+		    t->arg.nodes != 0 ? "cannot be reached" : "is gone");
 	else
 		LOG(t, LOG_WARNING, "cannot continue without a backup, so the output waits: %s",
 		    t->last.why);
 	EITHER(t, ra_ask, try_again, .deadline_s = t->arg.deadline_s);
 }
 
+/* A change of the CIB waits while corosync forms a new membership, so a member has it afterwards. */
+static void check_receipt(struct turn *t)
+{
+	if (t->arg.nodes != 0 && !ra_is_member(t, t->arg.nodes))
+		DECLINE(t,
+			TEXT(t, "%s has left, and may not have the ticket", NAME(t, t->arg.nodes)));
+}
+
 /* The cluster gets the ticket before clients get output, so that a cold boot finds the newest disks.
- * Witnesses keep the ticket themselves, and may refuse. */
+ * Witnesses keep the ticket themselves, and may refuse.  nodes: a peer that has to receive it. */
 static void release_output(struct turn *t)
 {
 	enum request request = t->s->ticket_allows == ALLOWS_IF_FENCED && ra_is_fenced(t, t->peer) ?
@@ -65,17 +74,26 @@ static void release_output(struct turn *t)
 	} else {
 		THEN(t, ra_record_ticket, .ticket = ra_alone(t, t->self));
 		AND_THEN(t, ra_check_record, .nodes = ra_rivals(t));
+		AND_THEN(t, check_receipt, .nodes = t->arg.nodes);
 		AND_STEP(t, STEP_REQUEST, .request = request);
 	}
-	THEN(t, after_release, .deadline_s = t->arg.deadline_s);
+	THEN(t, after_release, .deadline_s = t->arg.deadline_s, .nodes = t->arg.nodes);
 }
 
 static void go_alone(struct turn *t)
 {
 	if (t->s->is_primary && !t->s->runs_alone && t->s->ticket_allows != ALLOWS_UNKNOWN &&
 	    t->s->ticket_allows != ALLOWS_NOT && ra_may_run_alone(t))
-		THEN(t, t->s->link_up ? try_again : release_output,
-		     .deadline_s = t->arg.deadline_s);
+		THEN(t, t->s->link_up ? try_again : release_output, .deadline_s = t->arg.deadline_s,
+		     .nodes = t->arg.nodes);
+}
+
+/* For a peer that keeps its instance.  Its agent resumes no replica that is behind the cluster's ticket
+ * (ra_may_activate()). */
+void ra_exclude_peer_and_go_on(struct turn *t)
+{
+	THEN(t, go_alone, .nodes = t->peer);
+	THEN(t, ra_publish);
 }
 
 /* Where the ticket leads, remusd asks the witnesses by itself. */

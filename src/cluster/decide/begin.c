@@ -52,6 +52,7 @@ void ra_begin(struct turn *t)
 		[ACTION_CHANGED] = { ra_changed, 0 },
 		[ACTION_TAKEN] = { ra_taken, 0 },
 		[ACTION_RESUME] = { ra_resume, 0 },
+		[ACTION_LOOK] = { ra_look, 0 },
 		[ACTION_FORGIVE] = { ra_clean_up_failures, 0 },
 	};
 	enum action action = t->call->action;

@@ -303,6 +303,10 @@ struct verdict ra_may_activate(struct turn *t, bool waits_for_cib)
 			return NO(t, "%s still runs %s; pcs resource cleanup %s", NAME(t, t->peer),
 				  t->call->vm, t->call->resource);
 	}
+	/* With requires=nothing or requires=quorum, a promotion does not wait for the fencing. */
+	if (ra_peer_may_write(t) && ra_read(t, SOURCE_OPTIONS)->option[OPTION_REQUIRES].differs &&
+	    !ra_is_fenced(t, t->peer))
+		return NOT_YET(t, "%s has not been fenced: see pcs status", NAME(t, t->peer));
 	/* A silent cluster is no reason to discard a checkpoint that this node's ticket allows. */
 	cluster = ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket;
 	if (cluster == NULL || !ra_is_behind(t, &t->s->ticket, cluster))

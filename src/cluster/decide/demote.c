@@ -14,8 +14,8 @@
  *			the peer has a replica and is to get	handover			success
  *			  the guest				if the link or handover fails	failure
  *			witnesses, and the peer has no replica					stays
- *			the VM is disabled, or the last node	power button			success
- *			  shuts down				if the guest needs longer	stays
+ *			the VM is disabled or lacks a geo	power button			success
+ *			  ticket, or the last node shuts down	if the guest needs longer	stays
  *			the instance restarts, quorum is lost,
  *			  or a dependency is disabled						stays
  *			otherwise								refused
@@ -114,9 +114,21 @@ static void request_handover(struct turn *t)
 	OR_ELSE(t, retry_handover, .had_link = t->s->link_up, .deadline_s = t->arg.deadline_s);
 }
 
+/* The handover stands, even if this fails. */
+static void record_handover(struct turn *t)
+{
+	THEN(t, ra_record_ticket, .ticket = t->arg.ticket);
+	SUCCEED(t);
+}
+
+/* A node that shuts down may be gone before the peer records its ticket.  Its own copy of the CIB would then
+ * let its older disks boot. */
 void ra_hand_over(struct turn *t)
 {
 	THEN(t, request_handover, .deadline_s = t->now_s + t->m.timeout_s / 2);
+	if ((t->m.plan.stops & t->self) && !ra_uses_witnesses(t) &&
+	    (ra_nodes(t, NODES_LEAVING) & t->self))
+		AND_THEN(t, record_handover, .ticket = ra_alone(t, t->peer));
 }
 
 /* The peer's ticket is recorded before this demotion ends, so this node's disks do not boot if the

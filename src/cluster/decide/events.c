@@ -49,14 +49,29 @@ static void await_peer_stop(struct turn *t)
 	}
 }
 
+static void note_link(struct turn *t)
+{
+	if (t->s->link_up)
+		t->r.notes.unlinked_s = 0;
+	else if (t->r.notes.unlinked_s == 0)
+		t->r.notes.unlinked_s = t->now_s;
+}
+
 static void report_change(struct turn *t)
 {
 	if (!ra_answers(t, STATUS_S))
 		return; /* the watcher reports an end */
+	note_link(t);
+	if (t->s->is_primary && t->s->link_up)
+		THEN(t, ra_judge_failover);
 	THEN(t, ra_publish);
 	THEN(t, ra_begin_cleanup_by_list);
-	if (t->s->state == t->r.told.state)
+	THEN(t, ra_obey_geo_ticket);
+	if (t->s->state == t->r.told.state) {
+		if (t->s->state == GUEST_PROTECTED) /* after ra_correct_peer_state() */
+			TELL(t, TOPIC_STATE, ra_state_name[GUEST_PROTECTED]);
 		return;
+	}
 	if (t->s->state == GUEST_WAITING && t->r.hold.refusal != NO_REFUSAL)
 		THEN(t, await_peer_stop);
 	if (t->s->state == INSTANCE_FAILED)
@@ -75,6 +90,17 @@ void ra_changed(struct turn *t)
 		STEP(t, STEP_UNLOCK, .lock = LOCK_TAKEOVERS_SHARED);
 	}
 	THEN(t, report_change);
+}
+
+/* The watcher calls this now and then, also while Pacemaker runs no monitor. */
+void ra_look(struct turn *t)
+{
+	if (ra_exists(t, FILE_RESTARTING) || !ra_answers(t, HANGS_S) || ra_is_between_daemons(t))
+		return;
+	note_link(t);
+	THEN(t, ra_judge_failover_if_due);
+	THEN(t, ra_correct_peer_state);
+	THEN(t, ra_obey_geo_ticket);
 }
 
 /* The witnesses have given the guest to the peer, and the score has this instance demoted.  A monitor
@@ -127,16 +153,21 @@ void ra_cut(struct turn *t)
 			  t->s->output_held_ms / 1000 < t->call->parameters.reconnect_wait_s;
 	/* Until then the replica may be the only copy that can run. */
 	bool can_write = t->s->storage_proof == STORAGE_NOT_AWAITED;
+	bool may_exclude = !is_new_cut && can_write &&
+			   !t->s->guest_starts; /* then it has not asked the peer yet */
 
 	if (!ra_answers(t, STATUS_S))
 		EXIT_HOOK(t, HOOK_AGAIN_SOON);
-	else if (t->s->state != GUEST_WAITING)
+	if (t->s->state != GUEST_WAITING)
 		EXIT_HOOK(t, HOOK_OVER);
-	else if (notes->peer_is_gone || !ra_is_member(t, t->peer) ||
-		 (ra_nodes(t, NODES_STOPPED) & t->peer))
+	if (notes->peer_is_gone || !ra_is_member(t, t->peer) ||
+	    (ra_nodes(t, NODES_STOPPED) & t->peer)) {
 		THEN(t, ra_look_for_peer); /* Pacemaker has decided, or fencing does */
-	else if (!peer_stops && !is_new_cut && can_write &&
-		 !t->s->guest_starts) /* it has not asked the peer yet */
-		THEN(t, restart_peer);
+		if (may_exclude && !notes->peer_is_gone)
+			THEN(t, ra_fence_lost_peer);
+	} else if (may_exclude && !peer_stops) {
+		THEN(t, !ra_uses_witnesses(t) && ra_is_left_alone(t) ? ra_exclude_peer_and_go_on :
+								       restart_peer);
+	}
 	EXIT_HOOK(t, HOOK_AGAIN_SOON);
 }

@@ -27,6 +27,7 @@ enum action {
 	ACTION_TAKEN,
 	ACTION_RESUME,
 	ACTION_FORGIVE,
+	ACTION_LOOK,
 };
 
 enum parameter {
@@ -126,6 +127,7 @@ enum agent_file {
 	FILE_UNIT,
 	FILE_RESTARTING, /* a crash or systemctl has made remusd preserve its copy */
 	FILE_UNFENCED,	 /* why fencing does not suffice for shared disks */
+	FILE_OBSTACLE,	 /* why the cluster would not fail the guest over */
 	FILE_AGAIN,	 /* remusd has exited for `keep` with nothing to preserve */
 	/* STEP_REMOVE takes none of the rest. */
 	FILE_KEPT,     /* a copy waits for the next remusd */

@@ -78,7 +78,7 @@ static void refresh_lost_nodes(struct turn *t)
 			LOG(t, LOG_INFO,
 			    "%s has no part in the ticket: the VM does not wait for its fencing",
 			    NAME(t, node));
-			STEP(t, STEP_REFRESH_LOST_NODE, .nodes = node);
+			STEP(t, STEP_REFRESH_NODE, .nodes = node);
 		}
 }
 

@@ -99,6 +99,9 @@ static enum leave guest_leaves(struct turn *t, const struct copy *c, const char 
 	/* For a planned switchover the plan suffices. */
 	if (can_hand_over && c->is_protected && ra_remains(t, c->peer & plan->promotes))
 		return LEAVE_HAND_OVER;
+	/* The guest must not wait in a replica either: another site may change its data meanwhile. */
+	if (ra_order(t) == ORDER_STOP && ra_is(t, VM_LACKS_GEO_TICKET))
+		return LEAVE_SHUT_DOWN;
 	/* Output is committed, so the peer's last checkpoint has all that clients have seen. */
 	if (peer_takes_guest(t, c))
 		return can_hand_over && c->link_up ? LEAVE_HAND_OVER : LEAVE_END;

@@ -26,6 +26,7 @@ static void probe_empty_node(struct turn *t)
 	OR_ELSE(t, ra_offer);
 	/* The score counts only after this probe, and after a cleanup it is no change. */
 	AND_THEN(t, ra_request_transition);
+	THEN(t, ra_check_start_if_asked);
 }
 
 static void monitor_silent(struct turn *t)
@@ -105,6 +106,7 @@ static void attend_cluster(struct turn *t)
 	THEN(t, ra_end_refusal);
 	THEN(t, ra_check_score);
 	THEN(t, ra_publish);
+	THEN(t, ra_judge_failover_if_due);
 	THEN(t, ra_attend_options);
 	THEN(t, ra_attend_spares);
 }

@@ -12,7 +12,7 @@ struct turn ra_turn(const struct facts *f, const struct record *r, const struct 
 
 phase ra_begin, ra_start, ra_validate, ra_stop, ra_monitor, ra_promote, ra_demote, ra_notify,
 	ra_reload;
-phase ra_changed, ra_died, ra_taken, ra_cut, ra_clean_up_failures, ra_resume, ra_held;
+phase ra_changed, ra_died, ra_taken, ra_cut, ra_clean_up_failures, ra_resume, ra_held, ra_look;
 
 /* ---- situation.c: conclusions from the facts ---- */
 
@@ -173,10 +173,12 @@ phase ra_offer; /* succeeds if this node has asked for an instance */
 
 /* ---- the other files, a line for each ---- */
 
+phase ra_check_start;			   /* start.c; succeeds */
 phase ra_activate;			   /* promote.c; succeeds */
 phase ra_hand_over, ra_hand_over_late;	   /* demote.c; the first succeeds */
 phase ra_end_instance, ra_forget_instance; /* stop.c */
 int64_t ra_stop_deadline(struct turn *t);  /* shutdown.c */
+phase ra_obey_geo_ticket;
 phase ra_shut_down, ra_press_and_end, ra_shut_down_for_good, ra_record_last_writes;
 phase ra_refuse, ra_end_refusal, ra_lift_refusal, ra_unblock, ra_drop_preference; /* refusal.c */
 phase ra_list_refusing_node, ra_drop_listings, ra_block_stop_for_good, ra_unblock_timed_out_stop;
@@ -186,7 +188,11 @@ void ra_tell_wait(struct turn *t, enum instance_state state);
 phase ra_leave_in_memory, ra_preserve, ra_tell_preserved, ra_attend_preserved; /* preserve.c */
 phase ra_judge_preserved, ra_forget_preserved;
 phase ra_attend_guest, ra_look_for_peer, ra_peer_is_gone, ra_want_protection; /* alone.c */
+phase ra_exclude_peer_and_go_on;
 bool ra_must_switch_on(struct turn *t);
+bool ra_is_left_alone(struct turn *t); /* maintenance.c: Pacemaker recovers neither instance */
+phase ra_fence_lost_peer, ra_correct_peer_state;
+phase ra_judge_failover, ra_judge_failover_if_due;		  /* failover.c */
 phase ra_replace_peer, ra_renew_connection, ra_follow_node_lines; /* peer.c */
 node_set ra_wanted_peer(struct turn *t, enum config_version version);
 bool ra_is_holder_cut_off(struct turn *t);
@@ -195,13 +201,15 @@ phase ra_take_over_first, ra_attend_promotion; /* takeover.c */
 void ra_notice_move(struct turn *t);
 phase ra_follow_ticket, ra_end_following;	   /* follow.c */
 phase ra_attend_spares, ra_ban_peer, ra_drop_bans; /* spare.c */
+phase ra_check_start_if_asked;
 bool ra_has_free_node(struct turn *t);
 phase ra_attend_options, ra_limit_instances, ra_undo_retyping; /* clone_options.c */
 phase ra_correct_interleaving; /* succeeds if it has changed an option */
 void ra_correct_option(struct turn *t, enum clone_option option);
 bool ra_one_failure_excludes(struct turn *t); /* a node, until an administrator's cleanup */
 phase ra_end_evictions, ra_claim_room, ra_end_claim, ra_begin_awaiting_room,
-	ra_await_room;	 /* room.c */
+	ra_await_room; /* room.c */
+bool ra_has_room(struct turn *t);
 phase ra_attend_fencing; /* shared_disks.c */
 bool ra_peer_may_write(struct turn *t);
 phase ra_begin_cleanup, ra_begin_cleanup_by_list, ra_avert_restart; /* failures.c */

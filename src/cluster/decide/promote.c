@@ -166,6 +166,7 @@ static void seek_backup(struct turn *t)
 	REQUEST(t, DO_PROTECT);
 	THEN(t, ra_ask);
 	AND_THEN(t, ra_publish);
+	THEN(t, ra_judge_failover);
 }
 
 /* With the state published, the hook does not report this failure a second time. */

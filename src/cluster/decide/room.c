@@ -11,7 +11,7 @@
 #define SEEK_EVERY_S 6	 /* also the time that another node gets to boot the guest */
 #define EVICTIONS_MAX 32 /* in one round */
 
-static bool has_room(struct turn *t)
+bool ra_has_room(struct turn *t)
 {
 	return ra_read(t, SOURCE_ROOM)->free_bytes >= ra_config(t, CONFIG_FILE)->ram_bytes;
 }
@@ -47,14 +47,14 @@ static void count_room(struct turn *t)
 {
 	const struct config_facts *c = ra_config(t, CONFIG_FILE);
 
-	if (!has_room(t) && (c->has_spare_nodes || ra_read(t, SOURCE_TENANTS)->tenants != 0)) {
+	if (!ra_has_room(t) && (c->has_spare_nodes || ra_read(t, SOURCE_TENANTS)->tenants != 0)) {
 		t->r.lacks_room_s = t->r.sought_room_s = t->now_s;
 		FAIL(t, OCF_ERR_GENERIC,
 		     "%s has %" PRIu64
 		     " MiB free, less than the guest's memory of %s: enlarge it (mount -o remount,size=...)%s",
 		     c->ram_dir, t->facts->free_bytes >> 20, c->memory, t->call->cleanup_advice);
 	}
-	if (has_room(t) && is_tight(t))
+	if (ra_has_room(t) && is_tight(t))
 		t->m.free_bytes = t->facts->free_bytes;
 	else
 		STEP(t, STEP_UNLOCK, .lock = LOCK_ROOM);
@@ -205,7 +205,7 @@ static void seek_room(struct turn *t)
 		     t->self)) { /* the next start has time to come */
 		if (!is_within(t, t->r.lacks_room_s, LISTED_S))
 			THEN(t, end_wait);
-	} else if (has_room(t)) {
+	} else if (ra_has_room(t)) {
 		t->r.lacks_room_s = t->now_s;
 		STEP(t, STEP_UNLOCK, .lock = LOCK_QUEUE); /* the probe needs it */
 		STEP(t, STEP_CLEAN_UP, .nodes = t->self, .name = "start");
@@ -232,6 +232,6 @@ void ra_await_room(struct turn *t)
 {
 	if (!ra_is_absent(t))
 		THEN(t, end_wait);
-	else if (has_room(t) || !is_within(t, t->r.sought_room_s, SEEK_EVERY_S))
+	else if (ra_has_room(t) || !is_within(t, t->r.sought_room_s, SEEK_EVERY_S))
 		THEN(t, seek_room);
 }

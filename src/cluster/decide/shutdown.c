@@ -164,19 +164,42 @@ static void after_power_off(struct turn *t)
 		return; /* the order was withdrawn meanwhile */
 	if (t->last.older)
 		THEN(t, exclude_peer);
-	report_forced_off(t, false);
+	if (t->arg.text != NULL)
+		ra_advise(t, TOPIC_FORCED_OFF,
+			  TEXT(t, "%.16sZ %s", ra_read(t, SOURCE_DATE)->date, t->arg.text));
+	else
+		report_forced_off(t, false);
 	THEN(t, ra_await_absence, .timeout_s = HANGS_S);
 	THEN(t, record_shutdown);
 }
 
+/* text: the cause, unless the guest has ignored its button. */
 static void power_off(struct turn *t)
 {
 	ra_destroy(t, DESTROY_BY_POWER_OFF, HANGS_S);
-	THEN(t, after_power_off);
+	THEN(t, after_power_off, .text = t->arg.text);
 }
 
 void ra_shut_down_for_good(struct turn *t)
 {
 	THEN(t, ra_shut_down, .deadline_s = ra_stop_deadline(t));
 	EITHER(t, record_shutdown, power_off);
+}
+
+/*
+ * For the hooks.  Without its geo ticket a guest is shut down like a disabled one, but Pacemaker cannot do
+ * that with one that it has not promoted, or that is blocked while fencing fails (held.c).  And
+ * loss-policy=fence orders the guest's end at once, which a takeover or the fencing guard would undo.
+ */
+void ra_obey_geo_ticket(struct turn *t)
+{
+	const bool is_ahead = t->r.promotion == RESUMED || t->r.promotion == TOOK_OVER;
+
+	if (!is_guest(t->s->state) || (t->s->link_up && !is_ahead) ||
+	    !ra_is(t, VM_LACKS_GEO_TICKET) || ra_is(t, VM_IS_UNMANAGED))
+		return;
+	if (is_ahead || ra_is(t, VM_HAS_DEADMAN_ORDER) ||
+	    (t->r.hold.refusal != NO_REFUSAL && ra_nodes(t, NODES_UNCLEAN) != 0))
+		THEN(t, power_off,
+		     .text = "the guest was ended by force: its site has lost a geo ticket");
 }

@@ -25,6 +25,13 @@ static void check_node(struct turn *t)
 			     NAME(t, t->self), t->call->vm));
 }
 
+void ra_check_start(struct turn *t)
+{
+	STEP(t, STEP_CHECK_INSTALLATION);
+	AND_STEP(t, STEP_WRITE_CONFIG, .nodes = ra_wanted_peer(t, CONFIG_FILE));
+	AND_THEN(t, check_node);
+}
+
 /* A start never reports OCF_ERR_CONFIGURED, for which Pacemaker would end the guest on the peer. */
 void ra_validate(struct turn *t)
 {
@@ -36,9 +43,7 @@ void ra_validate(struct turn *t)
 	} else if (error != NULL) {
 		FAIL(t, OCF_ERR_CONFIGURED, "%s", error);
 	} else {
-		STEP(t, STEP_CHECK_INSTALLATION);
-		AND_STEP(t, STEP_WRITE_CONFIG, .nodes = ra_wanted_peer(t, CONFIG_FILE));
-		AND_THEN(t, check_node);
+		THEN(t, ra_check_start);
 		OR_ELSE(t, refuse_node);
 	}
 }

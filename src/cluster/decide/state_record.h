@@ -98,6 +98,7 @@ enum topic {
 	TOPIC_RETRY,
 	TOPIC_OWN_TICKET,
 	TOPIC_FOLLOWS,
+	TOPIC_START_CHECK,
 	/* The rest is about a running guest. */
 	TOPIC_UNPROTECTED_SINCE,
 	TOPIC_PEER,
@@ -140,6 +141,11 @@ struct instance_notes {
 	int64_t handover_s, peer_replaced_s;
 	node_set stopping, useless_peer, following_peer;
 	int64_t stopping_s, useless_s, following_s;
+	int64_t unlinked_s;	/* since when */
+	int64_t offer_s;	/* since when a node that may boot the VM asks for an instance */
+	int64_t spares_asked_s; /* to check whether an instance would start */
+	int64_t judged_s;	/* whether the cluster would fail the guest over */
+	bool is_constrained;	/* and its scheduler would not */
 };
 
 struct record {

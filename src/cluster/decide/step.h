@@ -75,6 +75,7 @@ enum step_kind {
 	STEP_SWITCH_CONFIG, /* file: FILE_NEXT or FILE_FORMER becomes FILE_EFFECTIVE */
 	STEP_SET_PEER,	    /* nodes */
 	STEP_NOTE_UNFENCED, /* text */
+	STEP_NOTE_OBSTACLE, /* text */
 
 	/* agent/hook.c */
 	STEP_WRITE_HOOK,
@@ -94,7 +95,7 @@ enum step_kind {
 
 	/* agent/pacemaker.c; each logs its failure */
 	STEP_TELL, /* topic; text, which NULL or "" deletes; warning: if it is news;
-		    * nodes: another one than this, for a private attribute */
+		    * nodes: another one than this */
 	STEP_HIDE_STATISTICS,
 	STEP_REFRESH_ATTRIBUTES,
 	STEP_SCORE,	    /* score; nodes: another one than this */
@@ -107,9 +108,10 @@ enum step_kind {
 	STEP_END_EVICTIONS, /* VM_HAS_EVICTED */
 	STEP_BLOCK,	    /* these two: name: the operation */
 	STEP_UNBLOCK,
-	STEP_CLEAN_UP,		/* nodes; name: the operation, or NULL for the last failure */
-	STEP_REPORT_FAILURE,	/* nodes */
-	STEP_REFRESH_LOST_NODE, /* nodes */
+	STEP_CLEAN_UP,	     /* nodes; name: the operation, or NULL for the last failure */
+	STEP_REPORT_FAILURE, /* nodes */
+	STEP_REFRESH_NODE,   /* nodes: a lost one, or one without an instance */
+	STEP_FENCE,	     /* nodes */
 
 	/* agent/pacemaker.c; only these write into the status section: CLUSTER_TAKES_STATUS_EDITS */
 	STEP_WRITE_STATISTICS, /* what was told from TOPIC_UNPROTECTED on, if the record says so */

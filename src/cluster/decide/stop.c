@@ -101,8 +101,9 @@ static void delete_unique_history(struct turn *t)
 
 void ra_forget_instance(struct turn *t)
 {
-	static const enum agent_file files[] = { FILE_CUT,   FILE_HOOK,	    FILE_FORMER,
-						 FILE_AGAIN, FILE_UNFENCED, FILE_RESTARTING };
+	static const enum agent_file files[] = { FILE_CUT,	 FILE_HOOK,	FILE_FORMER,
+						 FILE_AGAIN,	 FILE_UNFENCED, FILE_OBSTACLE,
+						 FILE_RESTARTING };
 	const struct claim *own = ra_read(t, SOURCE_STORED_TICKET)->stored_ticket;
 
 	t->r.notes = (struct instance_notes){ 0 };

@@ -103,6 +103,7 @@ xmlDoc *cluster_document(struct cluster *c, enum cluster_document which)
 		[DOC_WITNESSES] = "witnesses",
 		[DOC_FOLLOWS] = "follows",
 		[DOC_MET] = "met",
+		[DOC_START_CHECK] = "start-check",
 	};
 	const char *const *const tool[CLUSTER_DOCUMENTS] = {
 		[DOC_CIB] = PCMK_CIB,

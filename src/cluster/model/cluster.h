@@ -16,10 +16,11 @@ enum cluster_document {
 	DOC_STATUS,
 	DOC_LOCATION,
 	DOC_FENCINGS,
-	DOC_STATES, /* these four are node attributes */
+	DOC_STATES, /* these five are node attributes */
 	DOC_WITNESSES,
 	DOC_FOLLOWS,
 	DOC_MET,
+	DOC_START_CHECK,
 	CLUSTER_DOCUMENTS
 };
 
@@ -47,6 +48,12 @@ node_set cluster_nodes(struct cluster *c, enum node_fact fact);
 bool cluster_is(struct cluster *c, enum cluster_fact fact);
 enum vm_order cluster_order(struct cluster *c);
 struct schedule cluster_schedule(struct cluster *c, node_set node);
+/* The nodes whose replica would resume if this node failed now: the scheduler would promote it, or stop it
+ * for good (decide/leave.c).  All, if it cannot be asked. */
+node_set cluster_heirs(struct cluster *c);
+node_set cluster_with_work_due(struct cluster *c); /* a start or stop of any VM */
+/* The other nodes would have no quorum without this one.  False also if corosync does not tell. */
+bool cluster_quorum_needs_self(struct cluster *c);
 /* The scheduler plans nothing for c->resource.  False also if it cannot be asked. */
 bool cluster_rests(struct cluster *c);
 /* The nodes that have refused an instance before that time of day. */

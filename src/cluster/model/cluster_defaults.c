@@ -258,22 +258,6 @@ static void judge_record_pending(struct judge *j)
 		       "pcs resource op defaults update record-pending=true");
 }
 
-/* ---- tickets of a geo cluster ---- */
-
-static void judge_tickets(struct judge *j)
-{
-	EACH_FOUND(ticket, &j->cib->pool, j->cib->doc,
-		   .path = CIB_CONF "/constraints/rsc_ticket[@rsc=$resource or @rsc=$word or "
-				    ".//resource_ref[@id=$resource or @id=$word]]"
-				    "[not(@loss-policy='fence' or @loss-policy='freeze')]",
-		   .resource = j->resource, .word = j->clone)
-		object(j, id_of(j, ticket),
-		       TEXT(j,
-			    "the guest of %s is the last copy, and keeps running when its ticket goes to another site",
-			    j->clone),
-		       "create that constraint anew with loss-policy=fence");
-}
-
 /* ---- quorum ---- */
 
 /* The guard exists while the cluster's nodes are witnesses. */
@@ -297,6 +281,5 @@ void judge_defaults(struct judge *j)
 	judge_on_fail(j);
 	judge_timeout(j);
 	judge_record_pending(j);
-	judge_tickets(j);
 	judge_quorum_policy(j);
 }

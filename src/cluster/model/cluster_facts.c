@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "cluster.h"
+#include "cluster_fencing.h"
+#include "cluster_geo.h"
 #include "cluster_order.h"
 #include "cluster_placement.h"
 #include "pacemaker_tools.h"
@@ -59,6 +61,16 @@ static node_set unfit(struct cluster *c)
 	return found;
 }
 
+static node_set in_maintenance(struct cluster *c)
+{
+	node_set found = 0;
+
+	EACH_ITEM(node, &c->cib.pool, cib_nodes(cluster_cib(c)), BLANKS)
+		if (cib_in_maintenance(&c->cib, node))
+			found |= cluster_named(c, node);
+	return found;
+}
+
 static const struct place node_places[NODE_FACTS] = {
 	[NODES_MEMBER] = { .read = members },
 	[NODES_ONLINE] = SHOWN("@online='true'"),
@@ -73,6 +85,9 @@ static const struct place node_places[NODE_FACTS] = {
 		"resource_history[@id=$resource][@fail-count>=@migration-threshold or @fail-count='INFINITY']"),
 	[NODES_BELIEVED_PROMOTED] = { DOC_LOCATION, "//node[@state='promoted']", NULL },
 	[NODES_BEING_FENCED] = { DOC_FENCINGS, "//fence_event[@status='pending']/@target", NULL },
+	[NODES_WITH_WORK_DUE] = { .read = cluster_with_work_due },
+	[NODES_HEIRS] = { .read = cluster_heirs },
+	[NODES_IN_MAINTENANCE] = { .read = in_maintenance },
 	[NODES_CONFIGURED] = { DOC_CIB, CIB_NODES "/@uname", NULL },
 	[NODES_KNOWN] = { DOC_CIB, PROPERTY "[@name=concat('remus-', $word, '-known')]/@value",
 			  NULL },
@@ -127,6 +142,7 @@ static const struct place node_places[NODE_FACTS] = {
 				    "[starts-with(@id, concat($resource, '_monitor_'))])"),
 	[NODES_REPORTING] = REPORT(DOC_STATES, ""),
 	[NODES_WITH_GUEST] = REPORT(DOC_STATES, "primary"),
+	[NODES_PROTECTED] = REPORT(DOC_STATES, "primary protected"),
 	[NODES_WITH_BACKUP] = REPORT(DOC_STATES, "backup"),
 	[NODES_WITH_REPLICA] = REPORT(DOC_STATES, "backup standby"),
 	[NODES_PROTECTION_OFF] = REPORT(DOC_STATES, "primary protection-off"),
@@ -135,6 +151,8 @@ static const struct place node_places[NODE_FACTS] = {
 	[NODES_REACHING_WITNESSES] = REPORT(DOC_WITNESSES, "reached"),
 	[NODES_FOLLOWING_TICKET] = REPORT(DOC_FOLLOWS, "true"),
 	[NODES_MET] = REPORT(DOC_MET, "true"),
+	[NODES_ASKED_TO_CHECK] = REPORT(DOC_START_CHECK, CHECK_ASKED),
+	[NODES_PASSED_CHECK] = REPORT(DOC_START_CHECK, CHECK_PASSED),
 };
 
 static node_set nodes_at(struct cluster *c, struct place at, const char *word)
@@ -251,6 +269,38 @@ static uint64_t has_quorum(struct cluster *c)
 	return xml_is_true(ask(c, PCMK_QUORUM));
 }
 
+static uint64_t quorum_needs_node(struct cluster *c)
+{
+	return cluster_quorum_needs_self(c);
+}
+
+static uint64_t can_fence_node(struct cluster *c)
+{
+	return cib_can_fence(cluster_cib(c), c->self);
+}
+
+/* The policy suicide is called fence from Pacemaker 2.1.9. */
+static uint64_t resets_minority(struct cluster *c)
+{
+	return cib_has_watchdog(cluster_cib(c)) ||
+	       is_one_of(cib_property(&c->cib, "no-quorum-policy"), "suicide fence");
+}
+
+static enum geo_ticket geo_ticket(struct cluster *c)
+{
+	return cib_geo_ticket(cluster_cib(c), c->resource);
+}
+
+static uint64_t lacks_geo_ticket(struct cluster *c)
+{
+	return geo_ticket(c) >= GEO_LOST;
+}
+
+static uint64_t has_deadman_order(struct cluster *c)
+{
+	return geo_ticket(c) == GEO_DEADMAN;
+}
+
 /* crm_resource applies rules and defaults, as the scheduler does. */
 static const char *meta_option(struct cluster *c, const char *name)
 {
@@ -260,13 +310,14 @@ static const char *meta_option(struct cluster *c, const char *name)
 static uint64_t is_unmanaged(struct cluster *c)
 {
 	return property(c, "maintenance-mode", 0) == SET_TRUE ||
-	       cib_in_maintenance(cluster_cib(c), c->self) ||
+	       cib_in_maintenance(cluster_cib(c), c->self) || geo_ticket(c) == GEO_FROZEN ||
 	       xml_is_true(meta_option(c, "maintenance")) ||
 	       xml_is_false(meta_option(c, "is-managed"));
 }
 
 static const struct place places[CLUSTER_FACTS] = {
 	[CLUSTER_HAS_QUORUM] = { .read = has_quorum },
+	[CLUSTER_QUORUM_NEEDS_NODE] = { .read = quorum_needs_node },
 	[CLUSTER_STATUS_READ] = { DOC_STATUS, "/*", NULL },
 	[CLUSTER_DC_HAS_QUORUM] = { DOC_STATUS, "//current_dc[@with_quorum='true']", NULL },
 	[CLUSTER_IS_HALTED] = { DOC_STATUS,
@@ -281,6 +332,8 @@ static const struct place places[CLUSTER_FACTS] = {
 	[CLUSTER_CIB_READ] = { DOC_CIB, "/*", NULL },
 	[CLUSTER_FENCES] = { .read = fences },
 	[CLUSTER_NEVER_FENCES] = { .read = never_fences },
+	[CLUSTER_CAN_FENCE_NODE] = { .read = can_fence_node },
+	[CLUSTER_RESETS_MINORITY] = { .read = resets_minority },
 	[CLUSTER_IGNORES_QUORUM] = { DOC_CIB,
 				     PROPERTY "[@name='no-quorum-policy'][@value='ignore']", NULL },
 	[CLUSTER_OVERRIDES_RECOVERY] = { DOC_CIB,
@@ -294,6 +347,8 @@ static const struct place places[CLUSTER_FACTS] = {
 	[VM_IS_CLONED] = { DOC_CIB, CLONE, NULL },
 	[VM_IS_OLD_MASTER] = { DOC_CIB, CLONE "[self::master]", NULL },
 	[VM_IS_UNMANAGED] = { .read = is_unmanaged },
+	[VM_LACKS_GEO_TICKET] = { .read = lacks_geo_ticket },
+	[VM_HAS_DEADMAN_ORDER] = { .read = has_deadman_order },
 	[VM_HAS_CLONE_OPTIONS] = { DOC_CIB, CLONE "/meta_attributes/nvpair[@value]", NULL },
 	[VM_HAS_REQUIRES] = { DOC_CIB, CLONE "//nvpair[@name='requires']", NULL },
 	[VM_FOLLOWS_TICKET] = { DOC_CIB, CLONE "/*/nvpair[@name='" FOLLOWS_OPTION "']", NULL },
@@ -343,7 +398,7 @@ enum vm_order cluster_order(struct cluster *c)
 		return ORDER_STOP;
 	role = pool_lower(&c->cib.pool, meta_option(c, "target-role"));
 	if (same(role, "stopped") || same(meta_option(c, "clone-max"), "0") ||
-	    property(c, "stop-all-resources", 0) == SET_TRUE)
+	    property(c, "stop-all-resources", 0) == SET_TRUE || lacks_geo_ticket(c))
 		return ORDER_STOP;
 	if (is_one_of(role, "unpromoted slave"))
 		return ORDER_PAUSE;
@@ -357,7 +412,8 @@ uint64_t cluster_checksum(struct cluster *c)
 		"expression nvpair node_state clone primitive ', concat(' ', name(), ' '))]"
 		"[not(@name[starts-with(., 'remus-') or starts-with(., 'master-') or "
 		"starts-with(., 'fail-count-') or starts-with(., 'last-failure-') or .='last-lrm-refresh'])]"
-		"[not(contains(@id, '" PREFERENCE_SUFFIX "'))]/@*[name()!='crm-debug-origin']";
+		"[not(contains(@id, '" PREFERENCE_SUFFIX "'))]/@*[name()!='crm-debug-origin']"
+		"|/cib/status/tickets/*/@*[name()='granted' or name()='standby']";
 
 	return text_checksum(cluster_texts(c, DOC_CIB, relevant, NULL));
 }

@@ -106,11 +106,38 @@ static const char *first_with(struct cib *c, enum effect effect, const char *lis
 }
 
 /* One level is enough.  Without levels one device is, so that each is a level of its own. */
+static const char *devices_by_level(struct cib *c, const char *node)
+{
+	return cib_texts(c,
+			 CIB_LEVELS
+			 "[contains(concat(' ', $word, ' '), concat(' ', @id, ' '))]/@devices",
+			 cib_levels_of(c, node));
+}
+
+bool cib_has_watchdog(struct cib *c)
+{
+	return cib_duration_ms(cib_fencing_property(c, "watchdog-timeout")) != 0;
+}
+
+/* The fencer does not use a disabled device (cib_device_update()). */
+bool cib_can_fence(struct cib *c, const char *node)
+{
+	const char *levels = devices_by_level(c, node);
+
+	EACH_ITEM(devices, &c->pool, *levels != '\0' ? levels : cib_fence_devices(c), BLANKS) {
+		bool works = effect_of(c, devices, node) != FAILS;
+
+		EACH_ITEM(id, &c->pool, devices, ",")
+			works = works && !cib_is_disabled(c, id);
+		if (works)
+			return true;
+	}
+	return cib_has_watchdog(c);
+}
+
 const char *cib_fencing_objection(struct cib *c, const char *node)
 {
-	const char *levels = cib_texts(
-		c, CIB_LEVELS "[contains(concat(' ', $word, ' '), concat(' ', @id, ' '))]/@devices",
-		cib_levels_of(c, node));
+	const char *levels = devices_by_level(c, node);
 	const char *devices = cib_fence_devices(c);
 	const char *weak = first_with(c, ONLY_PROBES, *levels != '\0' ? levels : devices, node);
 

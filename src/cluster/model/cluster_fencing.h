@@ -17,6 +17,10 @@ xmlNode *cib_level(struct cib *c, const char *id);
 
 /* Also true if only the device's agent can tell.  False for a device that does not exist. */
 bool cib_may_fence(struct cib *c, const char *device, const char *node);
+/* sbd resets a node that has lost quorum, and the others wait for that in place of a device. */
+bool cib_has_watchdog(struct cib *c);
+/* By a watchdog, a level or a device, of whatever kind. */
+bool cib_can_fence(struct cib *c, const char *node);
 /* Shared disks need a fenced node to be unable to write.  NULL if fencing switches the node off.
  * Otherwise why that may be different, with the next step. */
 const char *cib_fencing_objection(struct cib *c, const char *node);

@@ -10,7 +10,7 @@
 
 struct walk {
 	struct cib *cib;
-	const char *clone;
+	const char *names;    /* of the resource */
 	struct relation next; /* what all pairs of the current constraint share */
 	struct relations found;
 };
@@ -75,7 +75,7 @@ static void add_pairs(struct walk *w, struct side leaders, struct side followers
 		r.leader = party_of(w, leader, leaders.verb);
 		EACH_ITEM(follower, p, all_followers, BLANKS) {
 			r.follower = party_of(w, follower, followers.verb);
-			if (same(r.leader.id, w->clone) == same(r.follower.id, w->clone))
+			if (is_one_of(r.leader.id, w->names) == is_one_of(r.follower.id, w->names))
 				continue;
 			found->at = pool_need(p, realloc(found->at, (found->n + 1) * sizeof(r)));
 			found->at[found->n++] = r;
@@ -167,7 +167,7 @@ static void add_constraint(struct walk *w, xmlNode *e)
 
 struct relations cib_relations(struct cib *c, const char *resource)
 {
-	struct walk w = { c, .clone = cib_clone_of(c, resource) };
+	struct walk w = { c, .names = cib_names_of(c, resource) };
 
 	EACH_FOUND(
 		e, &c->pool, c->doc,
@@ -175,7 +175,7 @@ struct relations cib_relations(struct cib *c, const char *resource)
 		"/constraints/*[self::rsc_order[not(@kind='Serialize')] or "
 		"self::rsc_colocation[not(@node-attribute!='#uname')]]"
 		"[(@first|@then|@rsc|@with-rsc|*/resource_ref/@id)[contains($word, concat(' ', ., ' '))]]",
-		.word = pool_format(&c->pool, " %s ", cib_names_of(c, resource)))
+		.word = pool_format(&c->pool, " %s ", w.names))
 		add_constraint(&w, e);
 	return w.found;
 }

@@ -26,8 +26,8 @@ struct relations {
 	size_t n;
 };
 
-/* Those with the clone of `resource` on one side.  It omits orders of the kind Serialize, and
- * colocations by a node attribute, which need not mean one node. */
+/* Those with `resource`, its group or its clone on one side.  It omits orders of the kind Serialize,
+ * and colocations by a node attribute, which need not mean one node. */
 struct relations cib_relations(struct cib *c, const char *resource);
 
 #endif

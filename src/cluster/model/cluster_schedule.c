@@ -148,6 +148,47 @@ bool cluster_rests(struct cluster *c)
 	return rests;
 }
 
+static node_set nodes_that(struct cluster *c, xmlDoc *graph, const char *operation,
+			   const char *resources)
+{
+	struct text_pool *p = &c->cib.pool;
+	node_set nodes = 0;
+
+	EACH_FOUND(action, p, graph, .path = ACTION "[self::rsc_op][@operation=$word]",
+		   .word = operation)
+		if (is_one_of(owner(p, action), resources))
+			nodes |= cluster_named(c, xml_word(p, action, "on_node"));
+	return nodes;
+}
+
+node_set cluster_with_work_due(struct cluster *c)
+{
+	const char *vms = cib_vm_resources(cluster_cib(c)), *output = simulate(c);
+	xmlDoc *graph = output != nullptr ? cut_out(&c->cib.pool, output, "transition_graph") :
+					    nullptr;
+	const node_set nodes = nodes_that(c, graph, "start", vms) |
+			       nodes_that(c, graph, "stop", vms);
+
+	xmlFreeDoc(graph);
+	return nodes;
+}
+
+node_set cluster_heirs(struct cluster *c)
+{
+	const char *output = c->query(c, PCMK_PLAN_WITHOUT(c->self), false, SCHEDULER_S);
+	xmlDoc *graph;
+	node_set heirs;
+
+	if (output == nullptr)
+		return ~(node_set)0;
+	graph = cut_out(&c->cib.pool, output, "transition_graph");
+	heirs = nodes_that(c, graph, "promote", c->resource) |
+		(nodes_that(c, graph, "stop", c->resource) &
+		 ~nodes_that(c, graph, "start", c->resource));
+	xmlFreeDoc(graph);
+	return heirs;
+}
+
 struct schedule cluster_schedule(struct cluster *c, node_set node)
 {
 	static const struct xml_query lost = {

@@ -43,11 +43,14 @@ enum node_fact {
 	NODES_FAILED_TOO_OFTEN,
 	NODES_BELIEVED_PROMOTED,
 	NODES_BEING_FENCED,
+	NODES_WITH_WORK_DUE, /* a start or stop of any VM */
+	NODES_HEIRS,	     /* cluster_heirs() */
 
 	/* From the CIB. */
 	NODES_CONFIGURED,
 	NODES_KNOWN, /* when the VM's nodes were last chosen */
 	NODES_JOINED,
+	NODES_IN_MAINTENANCE,
 	NODES_LOST,		/* they have left without notice */
 	NODES_LEAVING,		/* their Pacemaker shuts down */
 	NODES_DISCOURAGED,	/* by a constraint with a negative score */
@@ -76,6 +79,7 @@ enum node_fact {
 	/* From the attributes that the agents report. */
 	NODES_REPORTING,
 	NODES_WITH_GUEST,
+	NODES_PROTECTED,
 	NODES_WITH_BACKUP,
 	NODES_WITH_REPLICA, /* complete and current */
 	NODES_PROTECTION_OFF,
@@ -83,13 +87,16 @@ enum node_fact {
 	NODES_UNFIT, /* for a switchover, by a check of their own */
 	NODES_REACHING_WITNESSES,
 	NODES_FOLLOWING_TICKET,
-	NODES_MET, /* they know what their peer did while they were away */
+	NODES_MET,	      /* they know what their peer did while they were away */
+	NODES_ASKED_TO_CHECK, /* whether an instance would start there */
+	NODES_PASSED_CHECK,
 	NODE_FACTS
 };
 
 /* Each is false if its source cannot be read. */
 enum cluster_fact {
-	CLUSTER_HAS_QUORUM, /* by the node's own controller */
+	CLUSTER_HAS_QUORUM,	   /* by the node's own controller */
+	CLUSTER_QUORUM_NEEDS_NODE, /* this one */
 
 	CLUSTER_STATUS_READ,
 	CLUSTER_DC_HAS_QUORUM,
@@ -100,7 +107,9 @@ enum cluster_fact {
 	CLUSTER_CIB_READ,
 	CLUSTER_FENCES, /* neither this nor the next is true where rules decide */
 	CLUSTER_NEVER_FENCES,
+	CLUSTER_CAN_FENCE_NODE, /* this one */
 	CLUSTER_IGNORES_QUORUM,
+	CLUSTER_RESETS_MINORITY,    /* nodes without quorum fence themselves */
 	CLUSTER_OVERRIDES_RECOVERY, /* a default on-fail does more, or less, than a restart */
 	CLUSTER_IS_OPT_IN,
 	VM_IS_LEFT_OUT,		    /* an opt-in cluster does not allow it on this node */
@@ -108,8 +117,10 @@ enum cluster_fact {
 	CLUSTER_PINS_INSTANCES, /* no preference moves a clone's instance while another is unplaced */
 	VM_IS_CONFIGURED,
 	VM_IS_CLONED,
-	VM_IS_OLD_MASTER, /* in the syntax of Pacemaker 1 */
-	VM_IS_UNMANAGED,  /* on this node */
+	VM_IS_OLD_MASTER,     /* in the syntax of Pacemaker 1 */
+	VM_IS_UNMANAGED,      /* on this node */
+	VM_LACKS_GEO_TICKET,  /* cluster_geo.h: GEO_LOST or GEO_DEADMAN */
+	VM_HAS_DEADMAN_ORDER, /* the latter */
 	VM_HAS_CLONE_OPTIONS,
 	VM_HAS_REQUIRES,
 	VM_FOLLOWS_TICKET,	 /* the agent has set `requires` */
@@ -129,7 +140,7 @@ enum cluster_fact {
 /* What the administrator wants of the VM. */
 enum vm_order {
 	ORDER_RUN,
-	ORDER_STOP,	  /* it is disabled or deleted */
+	ORDER_STOP,	  /* it is disabled or deleted, or its site has lost a geo ticket */
 	ORDER_PAUSE,	  /* target-role=Unpromoted */
 	ORDER_DEPENDENCY, /* a resource that is ordered before it is being disabled */
 };
@@ -149,6 +160,11 @@ struct schedule {
 	bool promotes_next;	/* and no other resource comes first */
 	const char *unhindered; /* the resources whose promotion waits for nothing; for the hook */
 };
+
+/* Values of the node attribute remus-NAME-start-check. */
+#define CHECK_ASKED "asked"
+#define CHECK_PASSED "passed"
+#define CHECK_FAILED "failed"
 
 /* Names that the agent writes into the CIB. */
 #define FOLLOWS_OPTION "remus-follows-ticket"

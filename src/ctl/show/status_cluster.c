@@ -73,7 +73,7 @@ static void rows_of_fencing(FILE *f)
 	cluster_close(&c);
 }
 
-/* Without witnesses, only Pacemaker can prove that the backup will not take over. */
+/* Without witnesses, only fencing proves that a lost backup will not take over (decide/maintenance.c). */
 static void row_of_held_output(FILE *f, struct cib *c, const json_t *status)
 {
 	const struct status_view v = status_view(status);
@@ -84,12 +84,11 @@ static void row_of_held_output(FILE *f, struct cib *c, const json_t *status)
 		row(f, "output",
 		    pool_format(
 			    &c->pool,
-			    "would wait if the backup or its link failed now; before work on those, "
-			    "run 'remusctl protect %s --off'",
+			    "if the backup's host were lost now, it would wait until that is fenced; "
+			    "before work on it, run 'remusctl protect %s --off'",
 			    remusd_status_of(status).vm));
 	else if (v.ticket == SEEN_TICKET_PROTECTED)
-		row(f, "output",
-		    "waits until the backup is back, or Pacemaker manages the VM again");
+		row(f, "output", "waits until the backup is back, excluded or fenced");
 }
 
 static void rows(FILE *f, struct cib *c, const char *id, const json_t *status)

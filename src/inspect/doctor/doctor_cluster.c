@@ -48,7 +48,7 @@ static void check_fencing(const struct doctor *d, struct cluster *c)
 		.root = d->root,
 		.answer = cib->doc != NULL ? DOCTOR_ANSWERS : why_silent(PCMK_VERSION),
 		.enabled = !cluster_is(c, CLUSTER_NEVER_FENCES),
-		.watchdog = cib_duration_ms(cib_fencing_property(cib, "watchdog-timeout")) != 0,
+		.watchdog = cib_has_watchdog(cib),
 	};
 
 	EACH_ITEM(id, &cib->pool, cib_fence_devices(cib), BLANKS)

@@ -67,10 +67,10 @@ static void check_maintenance(const struct doctor *d, struct cib *c)
 					DOCTOR_NOTE, "maintenance",
 					pool_format(
 						&c->pool,
-						"before work on those, run 'remusctl protect %s --off'",
+						"before work on the backup's host, run 'remusctl protect %s --off'",
 						vm),
-					"%s is in maintenance without witnesses: if its backup or "
-					"their link fails, its output waits",
+					"%s is in maintenance without witnesses: it does not fail over, and "
+					"its backup's node is fenced if it is lost",
 					vm));
 	}
 }

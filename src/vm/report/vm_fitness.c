@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "env_calls.h"
-#include "read_file.h"
+#include "vm_cluster.h"
 #include "vm_internal.h"
 #include "vm_key.h"
 
@@ -112,26 +112,6 @@ static void check_disks(struct vm *vm)
 		fitness_set(&vm->env, FITNESS_DISKS, "");
 }
 
-/* The resource agent's monitor writes the reason (shared_disks.c).  A backup's agent refuses
- * the takeover itself.  A file that cannot be read leaves the verdict as it is. */
-static void check_fencing(struct vm *vm)
-{
-	const struct vm_config *cfg = vm->env.cfg;
-	char resource[128], why[WIRE_TEXT_MAX + 1] = "fencing: ";
-	size_t at = strlen(why);
-	ssize_t n;
-
-	if (vm->primary == NULL || !cfg->shared ||
-	    *vm_cluster_resource(vm, resource, sizeof(resource)) == '\0') {
-		fitness_set(&vm->env, FITNESS_FENCING, "");
-		return;
-	}
-	n = read_file_start(why + at, sizeof(why) - at, "%s/%s.unfenced", cfg->run_dir, cfg->name);
-	why[strcspn(why, "\n")] = '\0';
-	if (n > 0 || n == -ENOENT)
-		fitness_set(&vm->env, FITNESS_FENCING, n > 0 ? why : "");
-}
-
 void vm_check_hardware(struct vm *vm)
 {
 	struct env *env = &vm->env;
@@ -146,7 +126,7 @@ void vm_check_fitness(struct vm *vm)
 	vm_proof_watch(vm);
 	vm_check_hardware(vm);
 	vm_network_check(vm);
-	check_fencing(vm);
+	vm_cluster_check(vm);
 	check_disks(vm);
 	vm_check_verify(vm);
 	vm_shared_check(vm);

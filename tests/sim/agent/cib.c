@@ -70,7 +70,8 @@ void cib_begin(void)
 	struct text text = { 0 }, *t = &text;
 
 	clear(t);
-	/* With a watchdog the scheduler fences without a device that it would have to place. */
+	/* With a watchdog the scheduler fences without a device that it would have to place.  cib_text()
+	 * shows the agent one. */
 	add(t, "<configuration><crm_config><cluster_property_set id='options'>"
 	       "<nvpair id='w' name='have-watchdog' value='true'/>"
 	       "</cluster_property_set></crm_config><nodes>");
@@ -409,6 +410,13 @@ static void add_configuration(struct text *t, bool for_plan)
 				    v->name, v->name, here->configuration.ticket[v - world.vm]);
 		add(t, "</cluster_property_set>");
 	}
+	if (!for_plan) {
+		const char *end = must(strstr(rest, "</resources>"));
+
+		add(t, "%.*s<primitive id=\"power\" class=\"stonith\" type=\"fence_ipmilan\"/>",
+		    (int)(end - rest), rest);
+		rest = end;
+	}
 	add(t, "%s", rest);
 }
 
@@ -427,5 +435,7 @@ void cib_text(struct text *out, bool for_plan)
 	add(out, "<status>");
 	EACH_NODE(n)
 		add_node_state(out, n, for_plan);
+	if (world.geo_ticket != NULL)
+		add(out, "<tickets><ticket_state id=\"site\" %s/></tickets>", world.geo_ticket);
 	add(out, "</status></cib>\n");
 }

@@ -255,6 +255,21 @@ static void find_unprotected(struct verdict *v, const struct placement *now,
 	}
 }
 
+/* Memory is short, so another guest has had to join this one, which a constraint now allows nowhere.  The
+ * twin sends that other guest to a node that has none of its data. */
+static bool is_cornered(const struct placement *now, size_t r)
+{
+	const struct instance *guest = guest_of(&world.vm[r]);
+	unsigned int only[RESOURCES_MAX] = { 0 };
+
+	if (!site.is_short_of_ram || guest == NULL ||
+	    !is(guest->history[LAST_FAILURE].operation, "demote"))
+		return false;
+	for (size_t other = 0; other < world.vms; other++)
+		only[other] = other != r ? now->active[other] : 0;
+	return twin_settles(now, only).active[r] == 0;
+}
+
 static struct verdict compare(void)
 {
 	const struct placement now = placement_now();
@@ -263,8 +278,9 @@ static struct verdict compare(void)
 	struct verdict v = { 0 };
 
 	for (size_t r = 0; r < world.vms; r++)
-		if (now.active[r] == 0 && twin.active[r] != 0 && lacks_disks(&now, r)) {
-			v.lacks_disks = true;
+		if (twin.active[r] != 0 &&
+		    (now.active[r] == 0 ? lacks_disks(&now, r) : is_cornered(&now, r))) {
+			v.lacks_disks |= now.active[r] == 0;
 			only[r] = NOWHERE;
 			twin = twin_settles(&now, only);
 		}

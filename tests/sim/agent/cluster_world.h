@@ -17,6 +17,7 @@
  *   attrition.c    faults that leave only the hosts that know least
  *   rules.c        the rules that are broken on purpose
  *   fence_race.c   a split of two nodes without witnesses
+ *   stories.c      troubles with a fixed course, each for one promise of the agent
  *   host_faults.c  those of drives, QEMU and whole hosts, and one-way links
  *   snapshots.c    a host is rolled back, or installed anew
  *   renewal.c      a VM is removed, and its name is used again
@@ -289,6 +290,7 @@ struct world {
 	bool gentle;  /* no fault so far is a reason for a guest to stop serving */
 	bool stirred; /* an event may have woken a task */
 	bool witnesses, sbd;
+	const char *geo_ticket;	   /* the attributes of its state; NULL: it has none */
 	bool storage_on_link;	   /* the images are reached over the replication network */
 	bool constrained;	   /* the administrator has changed the configuration */
 	bool meddled;		   /* a host has lost its past, or a loss was accepted */
@@ -406,6 +408,16 @@ void fault_cut_storage(void);
 /* ---- fence_race.c ---- */
 
 void fault_fence_race(struct task *t);
+
+/* ---- stories.c ---- */
+
+void story_geo_ticket(struct task *t);
+void story_night(struct task *t);
+void story_maintenance(struct task *t);
+void story_no_better_spare(struct task *t);
+void story_promise(struct task *t);
+/* The node loses its power.  Each guest there that was called protected has to serve again. */
+void lose_host_on_its_word(struct task *t, struct node *n);
 
 /* ---- renewal.c ---- */
 

@@ -36,6 +36,12 @@ void counts_print(const void *sums)
 	SHOW(searches);
 	SHOW(renewals);
 	SHOW(undone);
+	SHOW(revocations);
+	SHOW(nights);
+	SHOW(maintenances);
+	SHOW(fenced_by_agent);
+	SHOW(spares_refused);
+	SHOW(withheld);
 	SHOW(outages);
 	SHOW(comparisons);
 	printf(" excuses:");

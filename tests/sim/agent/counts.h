@@ -11,6 +11,8 @@ struct counts {
 	uint64_t partitions, vetoes, commands, promises;
 	uint64_t resyncs, partial_resyncs, rescues, reinstalls, rollbacks, searches;
 	uint64_t renewals, undone;
+	uint64_t revocations, nights, maintenances, fenced_by_agent, spares_refused,
+		withheld;	       /* stories.c */
 	uint64_t outages, comparisons; /* with neighbours */
 
 	/*
@@ -41,6 +43,7 @@ struct counts {
 	 *
 	 * With neighbours:
 	 * named            The placement differs from the twin's, and doctor objects to a constraint or default.
+	 *                  That excuses no lost write, no second guest and no false "protected".
 	 * not_allowed      A guest stays down, since the constraints allow it on no node with the newest disks.
 	 * last_copy        A guest keeps running where the twin would end it.
 	 * failed_tools     A node on which Pacemaker's tools have failed is fenced.

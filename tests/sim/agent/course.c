@@ -381,6 +381,27 @@ static const struct trouble {
 	{ "two-ports", two_ports, 1, true }, { "renewal", fault_renewal, 1, false },
 };
 
+/* Each has one seed in STORY_SEEDS.  The seed alone chooses it, so the other schedules do not depend on
+ * this list. */
+#define STORY_SEEDS 32
+static const struct story {
+	struct trouble trouble;
+	size_t nodes; /* at least */
+} stories[STORY_SEEDS] = {
+	[2] = { { "geo-ticket", story_geo_ticket }, 2 },
+	[4] = { { "night", story_night }, 3 },
+	[6] = { { "maintenance", story_maintenance }, 2 },
+	[8] = { { "no-better-spare", story_no_better_spare }, 3 },
+	[10] = { { "promise", story_promise }, 2 },
+};
+
+static const struct story *story(void)
+{
+	const struct story *s = &stories[world.seed % STORY_SEEDS];
+
+	return s->trouble.run != NULL && world.nodes >= s->nodes ? s : NULL;
+}
+
 static bool suits(const struct trouble *k)
 {
 	return (world.witnesses || !k->needs_witnesses) && (k->run != two_ports || world.nodes > 2);
@@ -392,6 +413,8 @@ static const struct trouble *choose_trouble(void)
 	const struct trouble *chosen = NULL;
 	unsigned int sum = 0;
 
+	if (story() != NULL)
+		return &story()->trouble;
 	if (world.nodes == 2 && !world.witnesses && pick(3) == 0)
 		return &race;
 	for (const struct trouble *k = troubles; k < troubles + ARRAY_LEN(troubles); k++)
@@ -425,11 +448,11 @@ static void run_course(struct task *t)
 		snapshots_begin_taking();
 	if (!pause_ms(t, draw(2 * SECOND, 12 * SECOND)))
 		return;
-	if (world.witnesses && trouble != gentle && trouble != two_ports &&
+	if (world.witnesses && trouble != gentle && trouble != two_ports && story() == NULL &&
 	    pick(trouble == ailing ? 2 : 5) == 0)
 		lose_host_for_good(t);
 	trouble(t);
-	if (!heal(t, trouble == changes || trouble == fault_fence_race))
+	if (!heal(t, trouble == changes || trouble == fault_fence_race || story() != NULL))
 		violate("stuck: a VM is not protected again after all was repaired");
 	if (trouble == changes && !world.over) {
 		admin_cleans_up();
@@ -480,7 +503,7 @@ static bool choose_cluster_and_trouble(void)
 
 	world.nodes = nodes[pick(ARRAY_LEN(nodes))];
 	world.vms = vms[pick(ARRAY_LEN(vms))];
-	world.witnesses = pick(4) != 0;
+	world.witnesses = pick(4) != 0 && (story() == NULL || pick(2) == 0);
 	world.hosts = world.nodes + (world.witnesses && world.nodes == 2);
 	world.sbd = world.nodes > 2 && pick(10) == 0;
 	world.fencing_delay_ms = world.nodes == 2 && pick(3) != 0 ? 5 * SECOND : 0;

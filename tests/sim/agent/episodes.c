@@ -105,8 +105,8 @@ static void outage(struct task *t, struct episode *e)
 
 static void lose_host(struct task *t, struct episode *e)
 {
-	world.absent = e->node = any_instance()->node;
-	fault_power_off(e->node);
+	e->node = any_instance()->node;
+	lose_host_on_its_word(t, e->node);
 	pause_ms(t, 10 * SECOND);
 }
 

@@ -22,6 +22,12 @@ void fault_fence_race(struct task *t)
 {
 	struct node *cut = &world.node[pick(2)], *first = &world.node[pick(2)];
 
+	if (world.seed % 4 == 0) { /* doctor objects to it */
+		tell("admin: sets requires=nothing");
+		cib_set("vm0-meta", "requires", "nothing");
+		pause_ms(t, 5 * SECOND);
+		cut->side[REPLICATION] = node_bit(cut);
+	}
 	if (pick(3) != 0)
 		stop_instance(t);
 	fault_strike(cut, "loses corosync's network", 0);

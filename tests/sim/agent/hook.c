@@ -62,11 +62,19 @@ static void watch_hold(struct task *t)
 			return;
 }
 
+static bool watch(struct task *t)
+{
+	while (!await(t, has_no_remusd, t->instance, 15 * SECOND) && !t->killed)
+		if (queue(t, 0))
+			(void)agent(t, "look", "");
+	return !t->killed;
+}
+
 /* These cases have the queue, or do not need it. */
 static bool gets_turn(struct task *t, const char *what)
 {
 	if (is(what, "watch"))
-		return await(t, has_no_remusd, t->instance, FOREVER) && queue(t, 30);
+		return watch(t) && queue(t, 30);
 	if (is(what, "changed"))
 		return queue(t, 30);
 	if (is(what, "taken"))

@@ -159,7 +159,7 @@ static uint64_t op_free_bytes(void *ctx, const char *dir)
 static const char *op_scratch(void *ctx)
 {
 	(void)ctx;
-	return NULL; /* only validate-all needs one */
+	return "/tmp";
 }
 
 static bool op_ticket(void *ctx, const char *path, struct ticket *ticket)

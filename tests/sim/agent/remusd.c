@@ -454,7 +454,9 @@ void remusd_power_off(struct instance *i)
 
 const char *remusd_unfit(const struct instance *i)
 {
-	return runs(i) && i->d.link != 0 ? i->d.peer->d.unfit : i->d.unfit;
+	if (runs(i) && i->d.link != 0 && i->d.peer->d.unfit[0] != '\0')
+		return i->d.peer->d.unfit;
+	return i->d.unfit;
 }
 
 bool remusd_may_hand_over(const struct instance *i)
@@ -487,8 +489,10 @@ static const char *failed_check(const struct instance *i)
 {
 	enum arbiter_reach reach = REACH_ENOUGH;
 
-	if (runs(i))
-		return NULL;
+	if (runs(i)) /* as vm_cluster_check() */
+		return file_read(i->node, state_path(i, "obstacle")) != NULL ?
+			       "failover: the cluster" :
+			       NULL;
 	if (remusd_cannot_activate(i))
 		return "a takeover would fail";
 	if (i->d.cut_ms > 0)

@@ -109,6 +109,16 @@ static const struct {
 	[CLAIMS_UNASKED] = { "claims-unasked", ANY_CLUSTER, .troubles = "renewal" },
 	/* In the model: `remove` leaves no mark, so the next VM of that name has the same ID. */
 	[NO_VM_ID] = { "no-vm-id", ANY_CLUSTER, .troubles = "renewal" },
+	/* The last copy outlives its site's geo ticket. */
+	[IGNORES_GEO_TICKET] = { "ignores-geo-ticket", ANY_CLUSTER, .troubles = "geo-ticket" },
+	/* No instance leaves for the node that can boot the VM. */
+	[NEVER_MAKES_WAY] = { "never-makes-way", ANY_CLUSTER, .troubles = "night" },
+	/* In maintenance, only Pacemaker can release a guest's output. */
+	[AWAITS_PACEMAKER] = { "awaits-pacemaker", WITHOUT_WITNESSES, .troubles = "maintenance" },
+	/* Each spare counts as one that would start. */
+	[TRUSTS_ANY_SPARE] = { "trusts-any-spare", ANY_CLUSTER, .troubles = "no-better-spare" },
+	/* remusd does not learn that the cluster would not fail over. */
+	[HIDES_OBSTACLE] = { "hides-obstacle", WITHOUT_WITNESSES, .troubles = "promise" },
 };
 
 const char *const *rule_names(void)

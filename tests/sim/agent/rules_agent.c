@@ -2,6 +2,7 @@
 /* rules_agent.c - the seams of rules.c in the resource agent. */
 #include "agent_priv.h"
 #include "basics.h"
+#include "cluster_geo.h"
 #include "phases.h"
 #include "rules.h"
 
@@ -9,6 +10,8 @@ static bool is_left_out(const struct step *s)
 {
 	if (s->kind == STEP_BLOCK)
 		return broken == NO_BLOCK;
+	if (s->kind == STEP_CONSTRAIN)
+		return broken == NEVER_MAKES_WAY;
 	if (s->kind == STEP_CLEAN_UP)
 		return broken == NO_HANDOVER && is(s->name, "demote");
 	return broken == NEEDS_QUORUM && s->kind == STEP_SET_OPTION && is(s->name, "requires");
@@ -47,4 +50,28 @@ WRAP(node_set, ra_rivals, struct turn *t)
 WRAP(const char *, ra_why_awaits_peer, struct turn *t)
 {
 	return broken == BOOTS_UNMET ? NULL : __real_ra_why_awaits_peer(t);
+}
+
+WRAP(bool, ra_is_left_alone, struct turn *t)
+{
+	return broken != AWAITS_PACEMAKER && __real_ra_is_left_alone(t);
+}
+
+WRAP(enum geo_ticket, cib_geo_ticket, struct cib *c, const char *resource)
+{
+	return broken == IGNORES_GEO_TICKET ? GEO_GRANTED : __real_cib_geo_ticket(c, resource);
+}
+
+WRAP(void, agent_read, struct agent *a, enum source source, int64_t timeout_s)
+{
+	__real_agent_read(a, source, timeout_s);
+	if (broken == TRUSTS_ANY_SPARE)
+		a->facts.nodes[NODES_PASSED_CHECK] = ~(node_set)0;
+}
+
+WRAP(struct outcome, agent_write, struct agent *a, enum agent_file file, const char *text)
+{
+	return broken == HIDES_OBSTACLE && file == FILE_OBSTACLE ?
+		       DONE :
+		       __real_agent_write(a, file, text);
 }

@@ -182,8 +182,34 @@ static int crm_mon(const struct call *c)
 	return 0;
 }
 
+static int fence(const struct call *c)
+{
+	struct task *fencer = task_new(fencer_run, c->task->node, NULL);
+	const pid_t pid = fencer->pid;
+
+	counts->fenced_by_agent++;
+	words_add(&fencer->argv, "%s", value(c, "--reboot"));
+	if (!await(c->task, has_ended, &pid, FOREVER))
+		return EX_DISCONNECT;
+	return (here->clean & node_bit(node_named(value(c, "--reboot")))) == 0;
+}
+
+static int corosync_quorumtool(const struct call *c)
+{
+	add(c->out, "\nExpected votes: %zu\nTotal votes: %d\nQuorum: %zu\n\nNodeid Votes Name\n",
+	    world.nodes, __builtin_popcount(here->members),
+	    world.nodes == 2 ? 1 : world.nodes / 2 + 1);
+	EACH_NODE(n)
+		if (is_member(n))
+			add(c->out, "%td 1 %s%s\n", n - world.node + 1, n->name,
+			    n == c->task->node ? " (local)" : "");
+	return 0;
+}
+
 static int stonith_admin(const struct call *c)
 {
+	if (has(c, "--reboot"))
+		return fence(c);
 	add(c->out, "<pacemaker-result><fence_history>");
 	for (struct task *t = task_next(NULL); t != NULL; t = task_next(t))
 		if (t->run == fencer_run && !t->killed && has(c, "--verbose") &&
@@ -200,8 +226,20 @@ static int stonith_admin(const struct call *c)
 
 static int crm_simulate(const struct call *c)
 {
-	struct plan *p = plan_new();
+	const struct node *lost = has(c, "--node-fail") ? node_named(value(c, "--node-fail")) :
+							  NULL;
+	const unsigned int members = here->members;
+	struct plan *p;
 
+	if (lost != NULL) {
+		EACH_VM(v)
+			memcpy(here->history[v - world.vm][lost - world.node],
+			       instance_of(v->name, lost)->history, sizeof(here->history[0][0]));
+		memcpy(here->plain[lost - world.node], lost->plain, sizeof(lost->plain));
+		here->members &= ~node_bit(lost);
+	}
+	p = plan_new();
+	here->members = members;
 	plan_text(p, c->out);
 	plan_free(p);
 	return crm_mon(c);
@@ -331,7 +369,8 @@ static bool reaches_pacemaker(const struct call *c)
 {
 	struct node *n = c->task->node;
 	bool queries = has(c, "--query") || has(c, "-Q") || has(c, "--get-parameter") ||
-		       has(c, "--output-as=xml") || has(c, "crm_node");
+		       has(c, "--output-as=xml") || has(c, "crm_node") ||
+		       has(c, "corosync-quorumtool");
 
 	if (n->failing_tools == 0)
 		return queries || await(c->task, is_heard, n, c->timeout_ms);
@@ -346,11 +385,17 @@ int tool_run(struct task *t, const char *const *argv, unsigned int timeout_s)
 		const char *name;
 		int (*run)(const struct call *c);
 	} tools[] = {
-		{ "attrd_updater", attrd_updater }, { "cibadmin", cibadmin },
-		{ "crm_attribute", crm_attribute }, { "crm_mon", crm_mon },
-		{ "crm_node", crm_node },	    { "crm_resource", crm_resource },
-		{ "crm_simulate", crm_simulate },   { "remus-witness", remus_witness },
-		{ "remusctl", remusctl },	    { "remusd", remusd },
+		{ "attrd_updater", attrd_updater },
+		{ "cibadmin", cibadmin },
+		{ "crm_attribute", crm_attribute },
+		{ "crm_mon", crm_mon },
+		{ "crm_node", crm_node },
+		{ "crm_resource", crm_resource },
+		{ "crm_simulate", crm_simulate },
+		{ "remus-witness", remus_witness },
+		{ "remusctl", remusctl },
+		{ "remusd", remusd },
+		{ "corosync-quorumtool", corosync_quorumtool },
 	};
 	const struct call c = { t, argv, &t->returned,
 				timeout_s != 0 ? timeout_s * SECOND : MESSAGE_TIMEOUT_MS };
@@ -358,7 +403,7 @@ int tool_run(struct task *t, const char *const *argv, unsigned int timeout_s)
 	int code;
 
 	clear(c.out);
-	if (is(argv[0], "stonith_admin")) /* the one that takes no time */
+	if (is(argv[0], "stonith_admin")) /* its queries take no time */
 		return t->killed ? EX_DISCONNECT : stonith_admin(&c);
 	while (!is(argv[0], tools[k].name))
 		if (++k == ARRAY_LEN(tools))

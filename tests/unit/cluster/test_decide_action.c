@@ -632,6 +632,106 @@ static void a_useless_backup_is_replaced_unless_it_may_take_over(void **state)
 	assert_false(bans_after(125));
 }
 
+static void a_replica_is_given_up_only_for_a_spare_that_has_passed_its_check(void **state)
+{
+	(void)state;
+	be(GUEST_SYNCING);
+	f.status.link_up = true;
+	f.status.demote_obstacle = "unfit";
+	f.status.unfit_node = B;
+	f.config[CONFIG_RUNNING].nodes |= f.nodes[NODES_STOPPED] = C;
+	f.nodes[NODES_WITH_BACKUP] = f.nodes[NODES_WITH_REPLICA] = B;
+	f.nodes[NODES_PASSED_CHECK] = C; /* long ago */
+	assert_false(bans_after(25));
+	assert_true(TOOK(STEP_REFRESH_NODE, s->nodes == C));
+	f.nodes[NODES_PASSED_CHECK] = 0;
+	assert_false(bans_after(25));
+	f.nodes[NODES_PASSED_CHECK] = C;
+	f.status.unfit_node = A;
+	assert_false(bans_after(25));
+	f.status.unfit_node = B;
+	assert_true(bans_after(25));
+}
+
+static bool names_obstacle(const char *words)
+{
+	(void)play(ACTION_CHANGED);
+	return TOOK(STEP_NOTE_OBSTACLE, strstr(s->text, words) != NULL);
+}
+
+static void remusd_learns_why_the_guest_would_not_fail_over(void **state)
+{
+	(void)state;
+	be(GUEST_PROTECTED);
+	f.is[VM_IS_CONFIGURED] = f.is[CLUSTER_CAN_FENCE_NODE] = true;
+	f.nodes[NODES_JOINED] = A | B;
+	f.nodes[NODES_WITH_SCORE] = f.nodes[NODES_HEIRS] = B;
+	f.constraint_objections = "doctor objects";
+	f.age_s[FILE_OBSTACLE] = 0;
+	assert_false(names_obstacle(""));
+	assert_true(TOOK(STEP_REMOVE, s->file == FILE_OBSTACLE));
+	f.nodes[NODES_HEIRS] = C;
+	assert_true(names_obstacle("from promoting b"));
+	f.nodes[NODES_JOINED] = A;
+	assert_true(names_obstacle("b is not in the cluster"));
+	f.is[CLUSTER_QUORUM_NEEDS_NODE] = true;
+	assert_true(names_obstacle("would lose its quorum with a"));
+	f.is[CLUSTER_HAS_QUORUM] = false;
+	assert_true(names_obstacle("has no quorum"));
+	f.nodes[NODES_LOST] = f.nodes[NODES_UNCLEAN] = C;
+	assert_true(names_obstacle("the fencing of c"));
+	f.is[CLUSTER_CAN_FENCE_NODE] = false;
+	assert_true(names_obstacle("no fence device is for a"));
+	f.is[CLUSTER_NEVER_FENCES] = true;
+	assert_true(names_obstacle("fencing is off"));
+	f.nodes[NODES_IN_MAINTENANCE] = B;
+	assert_true(names_obstacle("maintenance"));
+	f.status.ticket_leads = true;
+	assert_false(names_obstacle(""));
+	f.is[CLUSTER_RESETS_MINORITY] = true;
+	assert_true(names_obstacle("has no quorum"));
+}
+
+static bool cut_takes(enum step_kind kind)
+{
+	(void)play(ACTION_CUT);
+	return took(kind);
+}
+
+static void in_maintenance_only_a_lost_backup_is_fenced(void **state)
+{
+	(void)state;
+	be(GUEST_WAITING);
+	f.call.parameters.runs_alone = f.is[CLUSTER_FENCES] = f.is[VM_IS_UNMANAGED] = true;
+	assert_true(cut_takes(STEP_RECORD_TICKET));
+	assert_true(requested(DO_ALONE) && !took(STEP_FENCE) && !took(STEP_REPORT_FAILURE));
+	f.nodes[NODES_MEMBER] = A;
+	f.nodes[NODES_UNCLEAN] = B;
+	assert_true(cut_takes(STEP_FENCE));
+	assert_false(requested(DO_ALONE));
+	f.status.storage_proof = STORAGE_PENDING;
+	assert_false(cut_takes(STEP_FENCE));
+	f.status.storage_proof = STORAGE_NOT_AWAITED;
+	f.is[VM_IS_UNMANAGED] = false;
+	assert_false(cut_takes(STEP_FENCE));
+}
+
+static void a_takeover_does_not_outlive_the_geo_ticket(void **state)
+{
+	(void)state;
+	be(GUEST_ACTIVE);
+	f.order = ORDER_STOP;
+	f.is[VM_LACKS_GEO_TICKET] = true;
+	(void)play(ACTION_LOOK);
+	assert_false(destroyed(DESTROY_BY_POWER_OFF)); /* Pacemaker shuts it down */
+	r.promotion = TOOK_OVER;
+	(void)play(ACTION_LOOK);
+	assert_true(destroyed(DESTROY_BY_POWER_OFF));
+	f.is[VM_IS_UNMANAGED] = true;
+	(void)play(ACTION_LOOK);
+	assert_false(destroyed(DESTROY_BY_POWER_OFF));
+}
+
 static void a_failed_start_is_retried_only_on_an_idle_node(void **state)
 {
 	(void)state;
@@ -642,6 +742,24 @@ static void a_failed_start_is_retried_only_on_an_idle_node(void **state)
 	f.nodes[NODES_BUSY] = B;
 	(void)bans_after(25);
 	assert_true(took(STEP_CLEAN_UP));
+	f.nodes[NODES_WITH_WORK_DUE] = C;
+	(void)bans_after(25);
+	assert_false(took(STEP_CLEAN_UP));
+}
+
+static void a_node_that_shuts_down_records_its_handover(void **state)
+{
+	(void)state;
+	be(GUEST_PROTECTED);
+	r.told.ticket = f.status.ticket;
+	r.hold = (struct hold){ .refusal = DEMOTE_REFUSED, .refused_s = NOW };
+	f.presence.has_remusd = true;
+	f.stop_timeout_s = 60;
+	f.nodes[NODES_REPORTING] = A | B;
+	f.nodes[NODES_LEAVING] = f.nodes[NODES_DEMOTE_FAILED] = A;
+	(void)play(ACTION_HELD);
+	assert_true(requested(DO_DEMOTE));
+	assert_true(TOOK(STEP_RECORD_TICKET, strcmp(s->text, "4 alone(b)") == 0));
 }
 
 static void a_blocked_replica_makes_way_when_both_nodes_shut_down(void **state)
@@ -672,6 +790,11 @@ int main(void)
 		TEST(where_the_ticket_leads_only_a_real_failure_of_a_stop_is_fenced),
 		TEST(a_boot_does_not_wait_for_a_node_whose_failed_start_was_stopped),
 		TEST(monitor),
+		TEST(a_node_that_shuts_down_records_its_handover),
+		TEST(a_replica_is_given_up_only_for_a_spare_that_has_passed_its_check),
+		TEST(remusd_learns_why_the_guest_would_not_fail_over),
+		TEST(in_maintenance_only_a_lost_backup_is_fenced),
+		TEST(a_takeover_does_not_outlive_the_geo_ticket),
 		TEST(a_failed_start_is_retried_only_on_an_idle_node),
 		TEST(a_blocked_replica_makes_way_when_both_nodes_shut_down),
 		TEST(a_probe_tells_again_since_when_the_guest_is_unprotected),

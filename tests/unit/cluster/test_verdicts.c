@@ -64,6 +64,29 @@ TEST(a_boot_needs_the_witnesses_and_no_unseen_guest)
 	assert_int_equal(ra_could_boot(&t).answer, VERDICT_NO);
 }
 
+TEST(shared_disks_wait_for_the_fencing_that_pacemaker_skips)
+{
+	f.option[OPTION_REQUIRES].differs = true;
+	f.is[CLUSTER_HAS_QUORUM] = f.is[CLUSTER_FENCES] = true;
+	assert_int_equal(ra_may_activate(&t, false).answer, VERDICT_YES);
+	f.config[CONFIG_RUNNING].shares_disks = true;
+	assert_int_equal(ra_may_activate(&t, false).answer, VERDICT_WAIT);
+	f.nodes[NODES_OFFLINE_CLEAN] = B;
+	assert_int_equal(ra_may_activate(&t, false).answer, VERDICT_YES);
+}
+
+TEST(a_guest_without_its_geo_ticket_does_not_wait_in_a_replica)
+{
+	const struct copy guest = { B, .is_guest = true, .is_protected = true, .link_up = true };
+	const char *why;
+
+	t.m.plan.active = A | B;
+	f.order = ORDER_STOP;
+	assert_int_equal(ra_leave(&t, guest, &why), LEAVE_HAND_OVER);
+	f.is[VM_LACKS_GEO_TICKET] = true;
+	assert_int_equal(ra_leave(&t, guest, &why), LEAVE_SHUT_DOWN);
+}
+
 TEST(a_replica_has_no_score_while_the_primary_may_serve_unseen)
 {
 	f.status.state = BACKUP_STANDBY;
@@ -255,6 +278,10 @@ int main(void)
 		cmocka_unit_test_setup(a_replica_has_no_score_while_the_primary_may_serve_unseen,
 				       begin),
 		cmocka_unit_test_setup(a_primary_without_its_storage_gives_way_to_a_replica, begin),
+		cmocka_unit_test_setup(shared_disks_wait_for_the_fencing_that_pacemaker_skips,
+				       begin),
+		cmocka_unit_test_setup(a_guest_without_its_geo_ticket_does_not_wait_in_a_replica,
+				       begin),
 		cmocka_unit_test_setup(only_a_lost_score_is_refreshed, begin),
 		cmocka_unit_test_setup(the_stored_ticket_tells_the_most_that_a_node_can_hold,
 				       begin),
