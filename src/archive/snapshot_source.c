@@ -17,6 +17,7 @@
 #include "command/remusd_replies.h"
 #include "quiesce.h"
 #include "remote_disks.h"
+#include "status_replica.h"
 #include "store_lend.h"
 #include "store_view.h"
 #include "unix_connect.h"
@@ -55,7 +56,7 @@ static uint64_t ask_for_checkpoint(const struct source *s, const json_t *status)
 	json_t *reply = NULL;
 	char why[512] = "";
 
-	if (!on_backup && !status_view(status).is_protected)
+	if (!on_backup && !status_is_replicated(status))
 		return 0;
 	if (on_backup && !ctl_is_served(ctl.config_dir))
 		return epoch;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "config_value.h"
+#include "status_replica.h"
 #include "store_new.h"
 #include "util.h"
 
@@ -94,7 +95,7 @@ static enum ctl_exit await_protection(const struct job *j, const char *primary)
 		enum ctl_exit x = config_change_ask(j->change, primary,
 						    json_pack("{s:s}", "cmd", "status"), &status,
 						    j->err, j->err_bytes);
-		bool protected = status_view(status).is_protected;
+		bool protected = status_is_replicated(status);
 
 		runs = status_view(status).runs_guest;
 		json_decref(status);

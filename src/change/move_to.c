@@ -16,6 +16,7 @@
 #include "config_value.h"
 #include "node/remote/remote.h"
 #include "pacemaker_tools.h"
+#include "status_replica.h"
 #include "util.h"
 
 #define LIFETIME_S 600
@@ -177,7 +178,7 @@ static enum ctl_exit ask(struct move *m, json_t **status)
 static bool step_is_done(struct move *m, const json_t *s)
 {
 	if (strcmp(remusd_status_of(s).node, m->to) != 0)
-		return !m->promotes && status_view(s).is_protected &&
+		return !m->promotes && status_is_replicated(s) &&
 		       strcmp(remusd_status_of(s).peer, m->to) == 0;
 	return target_is(m, NODES_PROMOTED);
 }

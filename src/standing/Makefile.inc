@@ -15,6 +15,7 @@ src_libremus_a_SOURCES += \
 	src/standing/lineage.h \
 	src/standing/progress.c \
 	src/standing/progress.h \
+	src/standing/status_replica.h \
 	src/standing/status_view.c \
 	src/standing/status_view.h \
 	src/standing/survival.c \

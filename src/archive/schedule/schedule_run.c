@@ -9,6 +9,7 @@
 #include "archive/archive.h"
 #include "archive/snapshot_source.h"
 #include "schedule.h"
+#include "status_replica.h"
 #include "util.h"
 
 /* In memory that the job shares. */
@@ -52,7 +53,7 @@ static bool is_my_turn(const struct ctl *ctl, struct look *l)
 	is = source_is_current(ctl, l->cfg, status) &&
 	     schedule_is_my_turn(&l->plan, &l->state,
 				 !l->cfg->shared && status_view(status).role == SEEN_PRIMARY &&
-					 status_view(status).is_protected,
+					 status_is_replicated(status),
 				 l->now) &&
 	     !(l->plan.quiesce && status_view(status).state == SEEN_STANDBY);
 	json_decref(status);

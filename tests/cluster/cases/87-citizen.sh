@@ -275,8 +275,8 @@ case_citizen_cut_link() {
 	unplug "$B" repl
 	wait_for 30 "the status" quiet "$P" sh -c 'remusctl status web --json | jq -e ".protection_off and .output_held_ms == 0"'
 	plug "$B" repl
-	ctl_says "$P" 0 "" protect web --on
 	on alpha pcs property set maintenance-mode=false
+	ctl_says "$P" 0 "" protect web --on
 	neighbours_settled
 	none_has_booted_again
 }
