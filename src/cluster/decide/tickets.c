@@ -202,12 +202,13 @@ void ra_check_record(struct turn *t)
  * A node that returns without its peer has a CIB and a ticket from before it left.  The peer may have
  * fenced it, and run alone.  The attribute `met` says that a node has caught up since; Pacemaker removes
  * it when that node leaves.  From then on, ra_check_record() keeps the peer from going on unnoticed.
+ *
+ * With more nodes, a majority has the ticket, but may all lose power before they have stored it.
  */
 
 static bool disks_follow_cib(struct turn *t)
 {
-	return !ra_uses_witnesses(t) && !ra_has_spare_nodes(t) &&
-	       !ra_config(t, CONFIG_RUNNING)->shares_disks;
+	return !ra_uses_witnesses(t) && !ra_config(t, CONFIG_RUNNING)->shares_disks;
 }
 
 void ra_note_link(struct turn *t)
@@ -219,7 +220,9 @@ void ra_note_link(struct turn *t)
 /* Of two nodes that join, the one that is probed later knows of both. */
 void ra_note_meeting(struct turn *t, const struct claim *own)
 {
-	node_set peer = disks_follow_cib(t) ? ra_other_nodes(t) & ra_nodes(t, NODES_JOINED) : 0;
+	node_set peer = disks_follow_cib(t) && !ra_has_spare_nodes(t) ?
+				ra_other_nodes(t) & ra_nodes(t, NODES_JOINED) :
+				0;
 	const struct claim *cluster, *theirs;
 
 	if (peer == 0 || (cluster = ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket) == NULL)
@@ -240,21 +243,37 @@ static bool peer_can_tell(struct turn *t)
 	return (ra_nodes(t, NODES_REPORTING) & t->peer) || ra_ticket_of(t, t->peer)->generation > 0;
 }
 
+/* It has told its ticket then, if it has one.  A promotion does not wait for that probe (notify.c). */
+static bool has_been_probed(struct turn *t, node_set node)
+{
+	return node & (ra_nodes(t, NODES_REPORTING) | ra_nodes(t, NODES_STOPPED) |
+		       ra_nodes(t, NODES_NOT_INSTALLED));
+}
+
 /* Under another ticket than protected(), the peer could not have booted without this node either. */
 const char *ra_why_awaits_peer(struct turn *t)
 {
 	struct claim newest;
+	node_set partner = t->peer;
 
 	if (t->s->state != BACKUP_EMPTY || !t->s->has_disks || !disks_follow_cib(t) ||
-	    t->call->parameters.cold_boot != COLD_BOOT_WHEN_NO_STATE || !ra_may_race(t) ||
-	    peer_can_tell(t) || ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket == NULL)
+	    t->call->parameters.cold_boot != COLD_BOOT_WHEN_NO_STATE ||
+	    (!ra_has_spare_nodes(t) && (!ra_may_race(t) || peer_can_tell(t))) ||
+	    ra_read(t, SOURCE_CLUSTER_TICKET)->cluster_ticket == NULL)
 		return NULL;
 	newest = ra_newest_ticket(t, &t->s->ticket, t->facts->cluster_ticket).ticket;
 	if (newest.state != TICKET_PROTECTED || (ra_nodes(t, NODES_MET) & t->self))
 		return NULL;
+	if (ra_has_spare_nodes(t)) {
+		const node_set pair = newest.holder | newest.backup;
+
+		partner = pair & ~t->self;
+		if (!(pair & t->self) || has_been_probed(t, partner))
+			return NULL;
+	}
 	return TEXT(
 		t,
 		"waits for %s, which may have run %s while %s was away; only if it is lost for good, "
 		"'pcs resource update %s cold_boot=always' boots here, and loses what it wrote",
-		NAME(t, t->peer), t->call->vm, NAME(t, t->self), t->call->resource);
+		NAME(t, partner), t->call->vm, NAME(t, t->self), t->call->resource);
 }

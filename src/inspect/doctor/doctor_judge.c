@@ -359,11 +359,14 @@ struct doctor_finding doctor_judge_cold_boot(const struct doctor_cold_boot *b)
 
 	if (!b->replicated_disks || b->witnesses || b->cluster_nodes <= 2 || b->wait_for_all)
 		return doctor_finding(DOCTOR_OK, "boot", "", "%s", b->vm);
-	snprintf(advice, sizeof(advice),
-		 "run 'remusctl witness %s on', or set wait_for_all: 1 in corosync.conf", b->vm);
+	snprintf(advice, sizeof(advice), "run 'remusctl witness %s on'", b->vm);
+	if (!b->shared_disks) /* decide/tickets.c */
+		return doctor_finding(
+			DOCTOR_NOTE, "boot", advice,
+			"%s: after a power failure, it boots only when its primary and its backup are back",
+			b->vm);
 	return doctor_finding(
-		DOCTOR_WARN, "boot",
-		b->shared_disks ? "set wait_for_all: 1 in corosync.conf" : advice,
+		DOCTOR_WARN, "boot", "set wait_for_all: 1 in corosync.conf",
 		"%s: after a power failure, older disks may boot while the newest are on an absent node",
 		b->vm);
 }

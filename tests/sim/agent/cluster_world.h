@@ -413,6 +413,7 @@ void fault_fence_race(struct task *t);
 
 void story_geo_ticket(struct task *t);
 void story_night(struct task *t);
+void story_lost_ticket(struct task *t);
 void story_maintenance(struct task *t);
 void story_no_better_spare(struct task *t);
 void story_promise(struct task *t);

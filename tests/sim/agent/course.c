@@ -393,6 +393,7 @@ static const struct story {
 	[6] = { { "maintenance", story_maintenance }, 2 },
 	[8] = { { "no-better-spare", story_no_better_spare }, 3 },
 	[10] = { { "promise", story_promise }, 2 },
+	[12] = { { "lost-ticket", story_lost_ticket }, 3 },
 };
 
 static const struct story *story(void)

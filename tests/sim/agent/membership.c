@@ -4,7 +4,7 @@
  *
  * Until corosync has noticed the loss of a member, no message passes in its partition.  Partitions
  * that merge go on with the configuration of the highest epoch.  Two nodes have two_node.  That
- * implies wait_for_all, which clusters without witnesses have too, as `remusctl doctor` advises.
+ * implies wait_for_all.
  */
 #include <string.h>
 
@@ -56,7 +56,7 @@ bool is_member(const struct node *n)
 
 bool has_quorum(void)
 {
-	bool may_vote = world.witnesses && world.nodes > 2;
+	bool may_vote = world.nodes > 2;
 
 	EACH_NODE(n)
 		may_vote |= is_member(n) && n->has_seen_all;

@@ -102,7 +102,7 @@ static const struct {
 	/* A ticket counts as recorded, although the peer may lack it and win the fence race. */
 	[IGNORES_RIVAL] = { "ignores-rival", WITHOUT_WITNESSES, .troubles = "fence-race" },
 	/* A node that returns boots before it has met its peer. */
-	[BOOTS_UNMET] = { "boots-unmet", WITHOUT_WITNESSES, .troubles = "fence-race" },
+	[BOOTS_UNMET] = { "boots-unmet", WITHOUT_WITNESSES, .troubles = "fence-race lost-ticket" },
 	/* Any disks boot if the peer's are blank, whatever the ticket says. */
 	[OUTDOES_BLANK] = { "outdoes-blank", ANY_CLUSTER, .troubles = "forgetting" },
 	/* The first sync of a VM overwrites any disks that no guest has run on. */

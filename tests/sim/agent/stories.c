@@ -117,6 +117,34 @@ void story_night(struct task *t)
 		violate("stuck: a VM does not boot in a sticky cluster");
 }
 
+/* ---- all lose power before they have stored the ticket of a takeover ---- */
+
+static bool has_served_again(const void *instance)
+{
+	const struct instance *i = instance;
+
+	return runs(i) && serves(i->vm) && i->d.copy.seen == i->vm->seen;
+}
+
+void story_lost_ticket(struct task *t)
+{
+	static struct configuration before;
+	const struct instance *guest = must(guest_of(world.vm)), *heir = guest->d.peer;
+
+	cib_copy(&before, &guest->node->on_disk);
+	fault_power_off(guest->node);
+	if (!await(t, has_served_again, heir, FAILOVER_MS))
+		return;
+	EACH_NODE(n) {
+		fault_power_off(n);
+		cib_copy(&n->on_disk, &before);
+	}
+	EACH_NODE(n)
+		if (n != heir->node)
+			node_boot(n);
+	pause_ms(t, 90 * SECOND);
+}
+
 /* ---- a backup is lost while Pacemaker leaves the VM alone ---- */
 
 static bool shows_no_protection(const void *instance)

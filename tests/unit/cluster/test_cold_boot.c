@@ -295,7 +295,7 @@ static void only_a_peer_that_can_tell_ends_the_wait(void **)
 	AWAITS("", f.status.state = BACKUP_STANDBY);
 	AWAITS("", f.status.has_disks = false);
 	AWAITS("", CONFIG.uses_witnesses = true);
-	AWAITS("", CONFIG.has_spare_nodes = true);
+	AWAITS("waits for b", CONFIG.has_spare_nodes = true, f.is[CLUSTER_NEVER_FENCES] = true);
 	AWAITS("", CONFIG.shares_disks = true);
 	AWAITS("", f.call.parameters.cold_boot = COLD_BOOT_NEVER);
 	AWAITS("", f.is[CLUSTER_NEVER_FENCES] = true);

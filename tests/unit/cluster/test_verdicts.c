@@ -261,6 +261,25 @@ TEST(a_node_that_has_been_away_boots_only_after_it_has_met_its_peer)
 	assert_int_equal(ra_could_boot(&t).answer, VERDICT_YES);
 }
 
+TEST(after_a_power_failure_a_majority_waits_for_the_last_pair)
+{
+	f.config[CONFIG_RUNNING].has_spare_nodes = true;
+	f.nodes[NODES_CONFIGURED] = A | B | C;
+	f.nodes[NODES_JOINED] = f.nodes[NODES_REPORTING] = A | B;
+	f.status.state = BACKUP_EMPTY;
+	f.status.has_disks = true;
+	f.status.ticket = *(f.cluster_ticket = PAIR(2, A, C));
+	assert_non_null(strstr(ra_could_boot(&t).why, "waits for c"));
+	f.cluster_ticket = PAIR(3, B, C);
+	f.nodes[NODES_REPORTING] = A;
+	assert_null(ra_why_awaits_peer(&t));
+	f.cluster_ticket = PAIR(2, A, C);
+	f.nodes[NODES_JOINED] |= C;
+	assert_int_equal(ra_could_boot(&t).answer, VERDICT_NO);
+	f.nodes[NODES_STOPPED] = C;
+	assert_int_equal(ra_could_boot(&t).answer, VERDICT_YES);
+}
+
 TEST(a_probe_vouches_only_for_what_the_cluster_knows)
 {
 	f.config[CONFIG_RUNNING].nodes = f.nodes[NODES_JOINED] = A | B;
@@ -281,6 +300,8 @@ int main(void)
 		cmocka_unit_test_setup(shared_disks_wait_for_the_fencing_that_pacemaker_skips,
 				       begin),
 		cmocka_unit_test_setup(a_guest_without_its_geo_ticket_does_not_wait_in_a_replica,
+				       begin),
+		cmocka_unit_test_setup(after_a_power_failure_a_majority_waits_for_the_last_pair,
 				       begin),
 		cmocka_unit_test_setup(only_a_lost_score_is_refreshed, begin),
 		cmocka_unit_test_setup(the_stored_ticket_tells_the_most_that_a_node_can_hold,

@@ -156,6 +156,8 @@ static void a_cold_boot_needs_witnesses_or_all_nodes(void **state)
 	(void)state;
 	is(doctor_judge_cold_boot(&b), DOCTOR_OK, "");
 	b.cluster_nodes = 3;
+	is(doctor_judge_cold_boot(&b), DOCTOR_NOTE, "boots only when");
+	b.shared_disks = true;
 	is(doctor_judge_cold_boot(&b), DOCTOR_WARN, "older disks");
 	b.witnesses = true;
 	is(doctor_judge_cold_boot(&b), DOCTOR_OK, "");
