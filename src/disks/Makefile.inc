@@ -2,6 +2,8 @@
 # src/disks/Makefile.inc - remusd's side of the store.
 
 src_libremus_a_SOURCES += \
+	src/disks/cd_image.c \
+	src/disks/cd_image.h \
 	src/disks/disk_devices.c \
 	src/disks/disk_devices.h \
 	src/disks/disk_image.c \

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cd_image.h"
 #include "util.h"
 
 #define MIB (UINT64_C(1) << 20)
@@ -433,8 +434,11 @@ int disk_images_bootable(const struct vm_config *c, char *err, size_t err_bytes)
 		const char *path = d->path[c->self];
 		struct disk_image i;
 		char why[300];
-		int rc = vm_disk_empty(d) ? -ENOMEDIUM : disk_image_look(path, &i);
+		int rc;
 
+		if (vm_disk_empty(d) || (cd_is_optional(c, d) && cd_probe(path) < 0))
+			continue;
+		rc = disk_image_look(path, &i);
 		if (rc < 0 && d->format == VM_DISK_RAW) /* the store or QEMU reports it */
 			continue;
 		if (rc < 0)

@@ -9,7 +9,7 @@
 
 #include "job.h"
 
-#define OTHER_STRINGS 7 /* in copy_config() */
+#define OTHER_STRINGS 8 /* in copy_config() */
 #define ERR_BYTES (PATH_MAX + 400)
 
 struct disk_job {
@@ -54,6 +54,7 @@ static int copy_config(struct disk_job *j, const struct vm_config *c)
 	j->cfg.source = copy_string(j, c->source);
 	j->cfg.qemu_binary = copy_string(j, c->qemu_binary);
 	j->cfg.firmware = copy_string(j, c->firmware);
+	j->cfg.kernel = copy_string(j, c->kernel);
 	j->cfg.display = copy_string(j, c->display);
 	j->cfg.display_virtio = c->display_virtio;
 	j->cfg.memory_bytes = c->memory_bytes;

@@ -14,6 +14,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "cd_image.h"
 #include "config_value.h"
 #include "disk_image.h"
 #include "encryption.h"
@@ -229,6 +230,21 @@ static void look_at_room(const struct fit *f)
 	f->tell(f->ctx, HOST_FIT_PROBLEM, line);
 }
 
+static bool lacks_cd(const struct fit *f, const struct vm_disk *d)
+{
+	const int rc = cd_is_optional(f->c, d) ? cd_probe(d->path[f->self]) : 0;
+
+	if (rc == -ENOENT)
+		say(f, HOST_FIT_CLASH, d,
+		    "does not exist: each node needs a copy at that path; or correct %s, or run "
+		    "'remusctl eject %s'", HOST_FIT_LINE(d->line), f->c->name);
+	else if (rc < 0)
+		say(f, HOST_FIT_CLASH, d,
+		    "cannot be read: %s: repair its file system, or run 'remusctl eject %s'",
+		    strerror(-rc), f->c->name);
+	return rc < 0;
+}
+
 void disk_fit(const struct vm_config *c, int self, bool runs, host_fit_fn *tell,
 	      void *ctx)
 {
@@ -236,7 +252,7 @@ void disk_fit(const struct vm_config *c, int self, bool runs, host_fit_fn *tell,
 	char err[512];
 
 	for (unsigned int i = 0; i < c->disks; i++)
-		if (!vm_disk_empty(&c->disk[i]))
+		if (!vm_disk_empty(&c->disk[i]) && !lacks_cd(&f, &c->disk[i]))
 			look_at_disk(&f, &c->disk[i]);
 	if (c->stored == 0)
 		return;

@@ -80,6 +80,25 @@ bool qemu_needs_other_devices(struct driver *d)
 	return true;
 }
 
+void qemu_drop_missing_cds(struct driver *d)
+{
+	const struct vm_config *c = qemu_view(d);
+	struct qemu_hotplug *h = &d->qemu.hotplug;
+
+	for (struct driver_device dev = { 0 }; dev.index < c->disks; dev.index++) {
+		const struct qemu_image *image = &d->qemu.images.disk[dev.index];
+
+		if (image->use != QEMU_IMAGE_NO_CD)
+			continue;
+		qb_log(LOG_WARNING,
+		       "%s: the guest's CD drive is empty: %s: %s; run 'remusctl insert' when the "
+		       "file is back, or 'remusctl eject'",
+		       c->name, driver_device_name(c, dev), strerror(-image->cd_rc));
+		qemu_devices_set(&h->has, c, dev, false);
+		qemu_devices_set(&h->open, c, dev, false);
+	}
+}
+
 const char *qemu_unknown_device(struct driver *d)
 {
 	if (d->standby.devices_told &&

@@ -459,6 +459,8 @@ extern const struct driver_hotplug qemu_hotplug_ops;
 const struct vm_config *qemu_view(struct driver *d);
 /* Before an emulator starts. */
 void qemu_choose_devices(struct driver *d);
+/* Before the guest runs: it lacks the CDs that its QEMU could not be given. */
+void qemu_drop_missing_cds(struct driver *d);
 void qemu_unplug_links(struct driver *d); /* of a running guest's NICs with link=down */
 /* A standby learns the guest's devices from a device state. */
 void qemu_learn_devices(struct driver *d, const void *device_state, size_t bytes);

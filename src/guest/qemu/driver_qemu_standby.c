@@ -211,12 +211,14 @@ static void on_images(struct driver *d, struct qemu_survey *s, __attribute__((un
 		strcpy(d->qemu.images.refusal, plan->refusal);
 		d->qemu.images_ns = now_mono_ns() + IMAGES_AGAIN_NS;
 	}
+	if (qemu_images_any(&d->qemu.images, QEMU_IMAGE_NO_CD))
+		d->qemu.images_ns = now_mono_ns() + IMAGES_AGAIN_NS;
 	if (qemu_images_outdated(&d->qemu.images, plan))
 		restart(d);
 }
 
 /* STANDBY, with an epoch.  Once for each emulator and resize; and again while an image is
- * refused. */
+ * refused or missing. */
 static void check_images(struct driver *d)
 {
 	if (d->qemu.survey == NULL &&
@@ -517,6 +519,7 @@ static void let_go(struct driver *d)
 	d->guest.self_contained = !qemu_images_any(&d->qemu.images, QEMU_IMAGE_LINKED);
 	if (!qemu_make_tail(d))
 		return;
+	qemu_drop_missing_cds(d);
 	qemu_note_guest(d);
 	if (d->standby.arrives && arrival_claim(d->cfg, ARRIVAL_REMUSD) < 0) {
 		qemu_give_up(d, "the guest stays with libvirt");

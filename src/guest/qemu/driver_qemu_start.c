@@ -66,6 +66,7 @@ static void emulator_ready(struct driver *d)
 	} else if (boot) {
 		if (!qemu_make_tail(d))
 			return;
+		qemu_drop_missing_cds(d);
 		qemu_note_guest(d);
 		qemu_must_command(d, "cont", NULL, on_booted);
 	} else if (d->state == QEMU_RESTARTING) {

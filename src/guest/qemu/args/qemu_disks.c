@@ -49,6 +49,11 @@ static struct qemu_image image_of(const struct qemu_start *s, unsigned int i)
 	return s->images != NULL ? s->images->disk[i] : (struct qemu_image){ 0 };
 }
 
+static bool has_medium(const struct qemu_start *s, unsigned int i)
+{
+	return !vm_disk_empty(&s->cfg->disk[i]) && image_of(s, i).use != QEMU_IMAGE_NO_CD;
+}
+
 /* The node "drive%u", on top of "image%u".  Only JSON can say null, which is "no backing file,
  * whatever the header names" (BlockdevOptionsGenericCOWFormat in qapi/block-core.json). */
 static void qcow2(struct qemu_words *w, const struct qemu_start *s, unsigned int i)
@@ -164,7 +169,7 @@ static void device(struct qemu_words *w, const struct qemu_start *s, unsigned in
 
 	qemu_word(w, "-device");
 	fprintf(w->f, "%s,id=disk%u", cdrom ? m->cdrom : m->disk, qemu_disk_id(c, i));
-	if (!vm_disk_empty(d))
+	if (has_medium(s, i))
 		fprintf(w->f, ",drive=drive%u", qemu_disk_id(c, i));
 	fprintf(w->f, ",bootindex=%u", i + 1); /* 0 is the kernel's */
 	on_bus(w, c, i);
@@ -238,7 +243,7 @@ void qemu_disks_words(struct qemu_words *w, const struct qemu_start *s)
 		if (d->bus == VM_DISK_TPM) /* QEMU does not open it */
 			continue;
 		controller(w, c, i);
-		if (!vm_disk_empty(d))
+		if (has_medium(s, i))
 			medium(w, s, i);
 		if (d->bus != VM_DISK_FLASH) /* which -machine names */
 			device(w, s, i);

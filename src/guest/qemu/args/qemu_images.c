@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "cd_image.h"
 #include "disk_image.h"
 #include "qemu_disks.h"
 #include "util.h"
@@ -19,6 +20,13 @@ static void plan_raw(const struct vm_disk *d, const char *path, struct qemu_imag
 		out->bytes = (uint64_t)st.st_size;
 }
 
+static void plan_cd(const char *path, struct qemu_image *out)
+{
+	out->cd_rc = cd_probe(path);
+	if (out->cd_rc < 0)
+		out->use = QEMU_IMAGE_NO_CD;
+}
+
 static void plan_qcow2(const struct vm_disk *d, const char *path, enum qemu_images_stage stage,
 		       bool self_contained, struct qemu_image *out, char *refusal,
 		       size_t refusal_bytes)
@@ -28,7 +36,7 @@ static void plan_qcow2(const struct vm_disk *d, const char *path, enum qemu_imag
 
 	if (disk_image_peek(path, &i) < 0)
 		return;
-	*out = (struct qemu_image){ QEMU_IMAGE_ALONE, i.device, i.bytes, i.guest_bytes };
+	*out = (struct qemu_image){ QEMU_IMAGE_ALONE, i.device, 0, i.bytes, i.guest_bytes };
 	if (!disk_image_linked(&i, why, sizeof(why)))
 		return;
 	if (!self_contained) {
@@ -47,7 +55,9 @@ void qemu_images_plan(const struct vm_config *c, enum qemu_images_stage stage, b
 	for (unsigned int n = 0; n < c->disks; n++) {
 		const struct vm_disk *d = &c->disk[n];
 
-		if (d->format == VM_DISK_RAW)
+		if (cd_is_optional(c, d))
+			plan_cd(d->path[c->self], &out->disk[n]);
+		else if (d->format == VM_DISK_RAW)
 			plan_raw(d, d->path[c->self], &out->disk[n]);
 		else if (stage == QEMU_IMAGES_NO_EPOCH)
 			out->disk[n].use = QEMU_IMAGE_STAND_IN;
@@ -78,6 +88,8 @@ bool qemu_images_outdated(const struct qemu_images *has, const struct qemu_image
 	for (size_t n = 0; n < ARRAY_LEN(has->disk); n++) {
 		const struct qemu_image *a = &has->disk[n], *b = &plan->disk[n];
 
+		if (b->cd_rc == -ENOENT)
+			continue;
 		if (a->use != b->use || differ(a->bytes, b->bytes) ||
 		    differ(a->guest_bytes, b->guest_bytes))
 			return true;

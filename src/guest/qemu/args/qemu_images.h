@@ -16,6 +16,10 @@
  *     is asked whether it found one before its guest runs.  A QEMU that waits already is kept.
  *   - A guest that was booted without these checks may really use such files, and would read
  *     zeroes without them.  It keeps them (S10).  Each device state tells which kind it is.
+ *
+ * QEMU exits if it cannot open a CD's file, and asks for its size at a takeover (bdrv_activate() in
+ * block.c), which waits for a NAS that hangs.  So it gets an empty drive in place of such a CD
+ * (cd_image.h).  A QEMU that waits already keeps a file that was deleted.
  */
 #ifndef REMUS_QEMU_IMAGES_H
 #define REMUS_QEMU_IMAGES_H
@@ -30,6 +34,7 @@ enum qemu_image_use {
 	QEMU_IMAGE_ALONE = 0, /* the image, and no other file */
 	QEMU_IMAGE_STAND_IN,  /* nothing; no guest may run on this QEMU */
 	QEMU_IMAGE_LINKED,    /* the image, and the files that its header names */
+	QEMU_IMAGE_NO_CD,     /* an empty drive, since the file is out of reach */
 };
 
 enum qemu_images_stage {
@@ -42,6 +47,7 @@ struct qemu_images {
 	struct qemu_image {
 		enum qemu_image_use use;
 		bool device;
+		int cd_rc;		     /* of cd_probe() */
 		uint64_t bytes, guest_bytes; /* 0: unknown */
 	} disk[VM_DISKS_MAX];
 	uint16_t resizes;  /* of the guest, qemu_resize.h; set by the caller */
