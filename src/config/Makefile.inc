@@ -27,6 +27,8 @@ src_libremus_a_SOURCES += \
 	src/config/vm_config.h \
 	src/config/vm_config_check.c \
 	src/config/vm_config_devices.c \
+	src/config/vm_config_common.c \
+	src/config/vm_config_common.h \
 	src/config/vm_config_diff.c \
 	src/config/vm_config_diff.h \
 	src/config/vm_config_disks.c \

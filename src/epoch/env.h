@@ -28,7 +28,7 @@ enum env_guest {
 	ENV_SUSPENDED,
 };
 
-/* Everything outlives the sides; nothing is NULL but `apart`, `asker` and
+/* Everything outlives the sides; nothing is NULL but `apart`, `asker`, `paths` and
  * `disks`.  The ops are called by env_calls.h. */
 struct env {
 	qb_loop_t *loop;
@@ -45,6 +45,7 @@ struct env {
 	struct gate *gate;
 	struct addresses addresses; /* of the guest, wherever it runs */
 	struct clients clients;
+	struct paths *paths;
 	struct fitness fitness;
 	struct reserve reserve; /* of a backup, for its takeover */
 	struct peer_config config;

@@ -30,6 +30,7 @@ static const struct row {
 			    false },
 	[FITNESS_VERIFY] = { "verify", PRIMARY | BACKUP, 1, NULL, true },
 	[FITNESS_IMAGES] = { "images", PRIMARY, 60, NULL, true },
+	[FITNESS_SETTINGS] = { "settings", PRIMARY, 1, NULL, true },
 	[FITNESS_NETWORK] = { "network", BACKUP, 1, NULL, false },
 	[FITNESS_FENCING] = { "fencing", PRIMARY, 1, NULL, false },
 	[FITNESS_RESERVE] = { "reserve", BACKUP, 1, NULL, false },
@@ -239,5 +240,6 @@ void fitness_view(const struct env *env, enum vm_role role, const struct fitness
 	if (st->reason == NULL || st->reason[0] == '\0')
 		st->reason = st->unfit[0] != '\0' ? st->unfit : env->fitness.line[FITNESS_NETWORK];
 	if (st->reason[0] == '\0' && l->untried)
-		st->reason = "the backup has yet to load a checkpoint on trial";
+		st->reason =
+			"the backup has yet to load a checkpoint on trial, or to try its network";
 }

@@ -32,9 +32,10 @@ enum fitness_check {
 	FITNESS_MEMORY,
 	FITNESS_DISKS,
 	FITNESS_VERIFY,
-	FITNESS_IMAGES,	 /* CDs and read-only disks; the primary compares them */
-	FITNESS_NETWORK, /* a primary's is reported, but is no obstacle to a takeover */
-	FITNESS_FENCING, /* of shared disks, by the resource agent */
+	FITNESS_IMAGES,	  /* CDs and read-only disks; the primary compares them */
+	FITNESS_SETTINGS, /* the primary compares them too */
+	FITNESS_NETWORK,  /* a primary's is reported, but is no obstacle to a takeover */
+	FITNESS_FENCING,  /* of shared disks, by the resource agent */
 	FITNESS_RESERVE,
 	FITNESS_QEMU, /* driver_ops.rehearse, as is the next */
 	FITNESS_TRIAL,

@@ -8,6 +8,10 @@
 
 #include "conn.h"
 
+#define NO_VALUES "\n" /* no key, so nothing is compared */
+
+_Static_assert(PEER_CONFIG_PARTS *PEER_CONFIG_PART_BYTES < WIRE_CONFIG_MAX, "the parts fit");
+
 static bool is_allowed(uint8_t c)
 {
 	return c == '\n' || (c >= ' ' && c <= '~');
@@ -15,10 +19,14 @@ static bool is_allowed(uint8_t c)
 
 void peer_config_reset(struct peer_config *p, bool connected)
 {
+	const bool had_peer = p->peer != NULL;
+
 	free(p->peer);
 	p->peer = NULL;
 	p->connected = connected;
 	p->sent = false;
+	if (had_peer && p->changed != NULL)
+		p->changed(p->ctx);
 }
 
 int peer_config_set(struct peer_config *p, const char *values)
@@ -30,42 +38,43 @@ int peer_config_set(struct peer_config *p, const char *values)
 		return -ENOMEM;
 	for (const uint8_t *c = (const uint8_t *)values; *c != '\0'; c++)
 		at += (size_t)sprintf(text + at, is_allowed(*c) ? "%c" : "\\x%02x", *c);
-	if (at == 0 || at > WIRE_CONFIG_MAX - sizeof(p->images) - sizeof(p->keys))
-		memcpy(text, "\n", 2); /* no key, so nothing is compared */
+	if (at == 0)
+		memcpy(text, NO_VALUES, sizeof(NO_VALUES));
 	free(p->own);
 	p->own = text;
 	p->sent = false;
 	return 0;
 }
 
-bool peer_config_set_images(struct peer_config *p, const char *lines)
+bool peer_config_set_part(struct peer_config *p, enum peer_config_part part, const char *lines)
 {
-	if (strcmp(p->images, lines) == 0)
+	if (strcmp(p->part[part], lines) == 0)
 		return false;
-	snprintf(p->images, sizeof(p->images), "%s", lines);
+	snprintf(p->part[part], sizeof(p->part[part]), "%s", lines);
 	p->sent = false;
 	return true;
 }
 
-void peer_config_set_keys(struct peer_config *p, const char *line)
-{
-	p->sent = p->sent && strcmp(p->keys, line) == 0;
-	snprintf(p->keys, sizeof(p->keys), "%s", line);
-}
-
 void peer_config_send(struct peer_config *p, struct conn *c)
 {
+	const char *values = p->own;
+	size_t len = 0;
 	uint8_t *frame;
-	size_t len;
+	char *at;
 
 	if (c == NULL || !p->connected || p->sent || p->own == NULL)
 		return;
-	len = strlen(p->own) + strlen(p->images) + strlen(p->keys);
+	for (size_t i = 0; i < PEER_CONFIG_PARTS; i++)
+		len += strlen(p->part[i]);
+	if (strlen(values) > WIRE_CONFIG_MAX - len)
+		values = NO_VALUES;
+	len += strlen(values);
 	frame = malloc(WIRE_HEADER_BYTES + len + 1);
 	if (frame == NULL)
 		return;
-	snprintf((char *)frame + wire_put_header(frame, WIRE_CONFIG, len), len + 1, "%s%s%s",
-		 p->own, p->images, p->keys);
+	at = stpcpy((char *)frame + wire_put_header(frame, WIRE_CONFIG, len), values);
+	for (size_t i = 0; i < PEER_CONFIG_PARTS; i++)
+		at = stpcpy(at, p->part[i]);
 	p->sent = conn_send(c, frame, WIRE_HEADER_BYTES + len) == 0;
 	free(frame);
 }

@@ -25,6 +25,11 @@ src_libremus_a_SOURCES += \
 	src/gate/guest_ips.h \
 	src/gate/own_frames.c \
 	src/gate/own_frames.h \
+	src/gate/path_judge.c \
+	src/gate/path_judge.h \
+	src/gate/paths.c \
+	src/gate/paths.h \
+	src/gate/paths_text.c \
 	src/gate/permit.c \
 	src/gate/permit.h \
 	src/gate/permit_make.h \

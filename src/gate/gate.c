@@ -61,6 +61,11 @@ void gate_give_nothing(struct gate *g, const uint8_t *nic, const void *frame, si
 	(void)len;
 }
 
+void gate_try_nothing(struct gate *g)
+{
+	(void)g;
+}
+
 void gate_never_stops(struct gate *g, bool pausing)
 {
 	(void)g;

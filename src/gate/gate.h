@@ -43,6 +43,8 @@ enum gate_state {
 };
 const char *gate_state_to_str(enum gate_state s);
 
+struct paths;
+
 /* For a gate that sees the frames; `plug` does not.  Each may be NULL. */
 struct gate_watchers {
 	struct addresses *addresses; /* the gate keeps them current */
@@ -51,6 +53,7 @@ struct gate_watchers {
 	bool (*diverts)(void *ctx);
 	void (*divert)(void *ctx, const uint8_t *nic, const void *frame, size_t len);
 	void *ctx;
+	struct paths *paths; /* it gets the packets in any state */
 };
 
 struct gate_config {
@@ -80,11 +83,23 @@ struct gate_stats {
 				     of these some come late (segments.h) */
 };
 
+/* For the comparison with the peer (paths.h). */
+struct gate_card {
+	uint8_t nic[MAC_BYTES];	   /* its address; if that is unknown, its place from 1 */
+	uint8_t prober[MAC_BYTES]; /* tap.h; all zero: the gate cannot probe */
+	char bridge[16];
+	unsigned int vlan;
+	bool has_uplink; /* or has had one */
+	bool has_gateway, has_filter;
+};
+
 struct gate_network {
 	char why[256];	     /* clients could not reach a guest here; "": no fault is known */
 	bool unsure;	     /* `why` says only that the check has failed, or a filter is loose */
 	bool local;	     /* `why` says that clients would not follow a guest to this host */
 	uint64_t recoveries; /* grows when the path was repaired, or has come back */
+	struct gate_card card[VM_NICS_MAX];
+	unsigned int cards;
 };
 
 struct gate;
@@ -184,6 +199,9 @@ struct gate_ops {
 	void (*network)(struct gate *g, struct gate_network *out);
 	/* Has the next check made at once, and does not wait for it. */
 	void (*recheck)(struct gate *g);
+	/* Sends the frames of paths_probe(), in any state.  They say nothing of the guest, and need
+	 * no permit. */
+	void (*try_paths)(struct gate *g);
 
 	/* Removes every interface, queue and descriptor that create() made. */
 	void (*destroy)(struct gate *g);
@@ -201,9 +219,10 @@ const struct gate_ops *gate_find(const char *name);
 int gate_fixed_nics(struct gate *g, const struct vm_nic *nic, unsigned int nics, char *err,
 		    size_t err_bytes);
 
-/* announce() and give() of a gate that sees no frames. */
+/* announce(), give() and try_paths() of a gate that sees no frames. */
 void gate_announce_nothing(struct gate *g, bool groups);
 void gate_give_nothing(struct gate *g, const uint8_t *nic, const void *frame, size_t len);
+void gate_try_nothing(struct gate *g);
 /* pausing() of a gate that stops no card. */
 void gate_never_stops(struct gate *g, bool pausing);
 

@@ -241,5 +241,6 @@ const struct gate_ops gate_fake_ops = {
 	.stats = fake_stats,
 	.network = fake_network,
 	.recheck = fake_recheck,
+	.try_paths = gate_try_nothing,
 	.destroy = fake_destroy,
 };

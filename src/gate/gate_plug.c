@@ -483,6 +483,7 @@ const struct gate_ops gate_plug_ops = {
 	.stats = plug_stats,
 	.network = plug_network,
 	.recheck = plug_recheck,
+	.try_paths = gate_try_nothing,
 	.destroy = plug_destroy,
 };
 

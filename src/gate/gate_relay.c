@@ -442,5 +442,6 @@ const struct gate_ops gate_relay_ops = {
 	.stats = relay_stats,
 	.network = relay_network,
 	.recheck = relay_recheck,
+	.try_paths = relay_try_paths,
 	.destroy = relay_destroy,
 };

@@ -54,6 +54,8 @@ static bool pass(struct port *p, const struct virtio_net_hdr *h, const uint8_t *
 
 	if (len < FRAME_BYTES_MIN || len >= PACKET_BYTES_MAX)
 		return false;
+	if (relay_takes_ping(p, packet, len))
+		return true;
 	relay_overhear(p, packet, len);
 	if ((packet[0] & 1) == 0 && w->diverts != NULL && w->diverts(w->ctx))
 		return offload_cut(h, packet, len, OFFLOAD_ALL, divert, p);

@@ -17,6 +17,7 @@
 #include "gate_relay_priv.h"
 #include "offload.h"
 #include "packet_fields.h"
+#include "paths.h"
 #include "util.h"
 
 #define PAUSE_SOCKET_BYTES (8 * SOCKET_BYTES)
@@ -70,6 +71,8 @@ static void take(struct port *p, unsigned int slot)
 		complete_ip_header(packet, len - tail);
 	if (g->watchers.addresses != NULL)
 		addresses_sent(g->watchers.addresses, g->core.mac[p->card], packet, len - tail);
+	if (g->watchers.paths != NULL)
+		paths_sent(g->watchers.paths, g->core.mac[p->card], packet, len - tail);
 	relay_learn_sent(p, packet, len - tail);
 	if (g->watchers.clients != NULL && g->core.state == GATE_HOLDING)
 		clients_sent(g->watchers.clients, packet, len - tail, now_mono_ns());

@@ -75,6 +75,9 @@ int relay_emit(void *ctx, const struct frame *f);
 /* The members of struct gate_ops. */
 void relay_announce(struct gate *g, bool groups);
 void relay_give(struct gate *g, const uint8_t *nic, const void *frame, size_t len);
+void relay_try_paths(struct gate *g);
+/* Each packet from the TAP.  True: it is not for the guest. */
+bool relay_takes_ping(struct port *p, const uint8_t *frame, size_t len);
 /* Once a second.  It sets out->why unless that has a sure one. */
 void relay_probe_gateways(struct gate *g, struct gate_network *out);
 /* Each packet from the TAP, of at least FRAME_BYTES_MIN. */

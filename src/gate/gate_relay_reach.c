@@ -5,6 +5,7 @@
 
 #include "gate_relay_priv.h"
 #include "own_frames.h"
+#include "paths.h"
 #include "util.h"
 
 #define UNANSWERED_MAX 3
@@ -52,14 +53,40 @@ static bool has_gateway(const struct port *p)
 	return !is_all_zero(p->gateway, sizeof(p->gateway));
 }
 
-/* From an address of its own, so that it says nothing of the guest and needs no permit.  One that
+/* From the prober's address, so that it says nothing of the guest and needs no permit.  One that
  * cannot be sent stays unanswered. */
+static void send_probe(void *ctx, const struct own_frame *f)
+{
+	const struct port *p = ctx;
+
+	(void)tap_send(&p->tap, (struct virtio_net_hdr){ 0 }, f->bytes, f->len);
+}
+
+void relay_try_paths(struct gate *g)
+{
+	for (unsigned int i = 0; g->watchers.paths != NULL && i < g->ports; i++)
+		paths_probe(g->watchers.paths, g->core.mac[i], send_probe, g->port[i]);
+}
+
+bool relay_takes_ping(struct port *p, const uint8_t *frame, size_t len)
+{
+	struct paths *paths = p->gate->watchers.paths;
+	struct own_frame answer;
+
+	if (paths == NULL ||
+	    !paths_received(paths, p->gate->core.mac[p->card], frame, len, &answer))
+		return false;
+	if (answer.len > 0)
+		send_probe(p, &answer);
+	return true;
+}
+
 static void probe(struct port *p)
 {
-	struct own_frame f = own_frame_arp_probe(p->tap.prober, p->gateway);
+	const struct own_frame f = own_frame_arp_probe(p->tap.prober, 0, p->gateway);
 
 	p->unanswered++;
-	(void)tap_send(&p->tap, (struct virtio_net_hdr){ 0 }, f.bytes, f.len);
+	send_probe(p, &f);
 }
 
 void relay_probe_gateways(struct gate *g, struct gate_network *out)

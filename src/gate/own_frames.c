@@ -80,9 +80,74 @@ struct own_frame own_frame_mld_query(const struct address *in)
 	return f;
 }
 
-struct own_frame own_frame_arp_probe(const uint8_t *from, const uint8_t ip[4])
+static struct own_frame begin_tagged(const uint8_t *to, const uint8_t *from, uint16_t tag)
 {
-	struct own_frame f = begin(broadcast, from, NULL);
+	struct own_frame f = begin(to, from, NULL);
+
+	if (tag != 0)
+		PUT(&f, 0x81, 0x00, (uint8_t)(tag >> 8), (uint8_t)tag);
+	return f;
+}
+
+/* What follows `start` after the addresses and an optional tag, if `bytes` do; else NULL. */
+static const uint8_t *body_of(const uint8_t *frame, size_t len, const uint8_t *start,
+			      size_t start_bytes, size_t bytes, uint16_t *tag)
+{
+	size_t at = (size_t)2 * MAC_BYTES;
+
+	*tag = 0;
+	if (len >= at + 4 && frame[at] == 0x81 && frame[at + 1] == 0x00) {
+		*tag = (uint16_t)((frame[at + 2] & 0x0f) << 8 | frame[at + 3]);
+		at += 4;
+	}
+	if (len < at + start_bytes + bytes || memcmp(frame + at, start, start_bytes) != 0)
+		return NULL;
+	return frame + at + start_bytes;
+}
+
+static const uint8_t ping_start[] = {
+	OWN_FRAME_PING_TYPE >> 8, OWN_FRAME_PING_TYPE & 0xff, 'r', 'e', 'm', 'u', 's',
+};
+
+struct own_frame own_frame_ping(const uint8_t *to, const uint8_t *from, uint16_t tag,
+				bool is_answer)
+{
+	struct own_frame f = begin_tagged(to, from, tag);
+
+	put(&f, ping_start, sizeof(ping_start));
+	PUT(&f, is_answer);
+	return padded(f);
+}
+
+bool own_frame_read_ping(const uint8_t *frame, size_t len, struct heard_ping *out)
+{
+	const uint8_t *body = body_of(frame, len, ping_start, sizeof(ping_start), 1, &out->tag);
+
+	if (body == NULL)
+		return false;
+	out->to = frame;
+	out->from = frame + MAC_BYTES;
+	out->is_answer = body[0] != 0;
+	return true;
+}
+
+bool own_frame_read_arp(const uint8_t *frame, size_t len, struct heard_arp *out)
+{
+	static const uint8_t start[] = { 0x08, 0x06, 0, 1, 0x08, 0x00, MAC_BYTES, 4, 0 };
+	const uint8_t *body = body_of(frame, len, start, sizeof(start), 21, &out->tag);
+
+	if (body == NULL)
+		return false;
+	out->is_reply = body[0] == 2;
+	out->from_ip = body + 1 + MAC_BYTES;
+	out->to = out->from_ip + 4;
+	out->to_ip = out->to + MAC_BYTES;
+	return true;
+}
+
+struct own_frame own_frame_arp_probe(const uint8_t *from, uint16_t tag, const uint8_t ip[4])
+{
+	struct own_frame f = begin_tagged(broadcast, from, tag);
 
 	PUT(&f, 0x08, 0x06, 0, 1, 0x08, 0x00, MAC_BYTES, 4, 0, 1);
 	put(&f, from, MAC_BYTES);

@@ -22,8 +22,29 @@ struct own_frame own_frame_igmp_query(const struct address *in);
 struct own_frame own_frame_mld_query(const struct address *in);
 
 /* An ARP probe (RFC 5227), which needs no IP address and changes nobody's ARP cache. */
-struct own_frame own_frame_arp_probe(const uint8_t *from, const uint8_t ip[4]);
+struct own_frame own_frame_arp_probe(const uint8_t *from, uint16_t tag, const uint8_t ip[4]);
 bool own_frame_is_arp_reply(const uint8_t *frame, size_t len, const uint8_t *to,
 			    const uint8_t ip[4]);
+
+/* Between two nodes' probers (paths.h).  Its type is IEEE 802's first for local experiments.
+ * A `tag` is a VLAN; 0: none. */
+#define OWN_FRAME_PING_TYPE 0x88b5
+struct own_frame own_frame_ping(const uint8_t *to, const uint8_t *from, uint16_t tag,
+				bool is_answer);
+
+/* These point into the frame, which may be any bytes.  False: it is no such frame. */
+struct heard_ping {
+	const uint8_t *to, *from;
+	uint16_t tag;
+	bool is_answer;
+};
+bool own_frame_read_ping(const uint8_t *frame, size_t len, struct heard_ping *out);
+
+struct heard_arp {
+	const uint8_t *from_ip, *to, *to_ip;
+	uint16_t tag;
+	bool is_reply;
+};
+bool own_frame_read_arp(const uint8_t *frame, size_t len, struct heard_arp *out);
 
 #endif

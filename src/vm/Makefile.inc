@@ -55,6 +55,8 @@ src_libremus_a_SOURCES += \
 	src/vm/change/vm_witnesses.c \
 	src/vm/change/vm_witnesses.h \
 	src/vm/change/vm_set.c \
+	src/vm/change/vm_settings.c \
+	src/vm/change/vm_settings.h \
 	src/vm/crash/crash.h \
 	src/vm/crash/crash_keeper.c \
 	src/vm/crash/crash_preserve.c \

@@ -129,7 +129,7 @@ static int create_parts(struct vm *vm, char *err, size_t err_bytes)
 		.waits = on_output_waits,
 		.waits_ctx = vm,
 		.watchers = { &env->addresses, &env->clients, vm_move_diverts,
-			      vm_move_divert, vm },
+			      vm_move_divert, vm, &vm->paths },
 	};
 	int rc;
 
@@ -189,6 +189,9 @@ int vm_new(struct vm **out, struct vm_config *cfg, int self, qb_loop_t *loop,
 	vm->env.loop = loop;
 	vm->env.cfg = cfg;
 	vm->env.self = self;
+	vm->env.paths = &vm->paths;
+	vm->env.config.changed = vm_compare_with_peer;
+	vm->env.config.ctx = vm;
 	vm_network_recall(vm);
 	rc = create_parts(vm, err, err_bytes);
 	if (rc < 0) {
@@ -225,6 +228,7 @@ void vm_free(struct vm *vm)
 	if (vm == NULL)
 		return;
 	env = &vm->env;
+	env->config.changed = NULL;
 	vm_network_preserve(env->cfg, &env->addresses);
 	loop_timer_cancel(&vm->disks_timer);
 	on_change_free(vm->on_change);

@@ -8,6 +8,7 @@
 #include "env.h"
 #include "ipc.h"
 #include "on_change.h"
+#include "paths.h"
 #include "peer_ask.h"
 #include "primary.h"
 #include "resting_timer.h"
@@ -121,6 +122,7 @@ struct vm {
 	enum vm_keep_step keep_step;
 	struct keeping *keeping; /* vm_keep.c; NULL: nothing is being stored */
 	struct vm_network network;
+	struct paths paths;
 	struct vm_watch *watch;	 /* vm_watch.h; NULL: no alerts and no history yet */
 	struct loop_timer watch_timer;
 	struct recoveries recoveries;
@@ -371,6 +373,7 @@ void vm_look(void *ctx, char *line, size_t bytes);
 
 /* Once a second: collects this node's reasons against a takeover, and sends them. */
 void vm_check_fitness(struct vm *vm);
+void vm_compare_with_peer(void *vm); /* peer_config.changed */
 /* One of its checks, for a guest or standby that has just started. */
 void vm_check_hardware(struct vm *vm);
 void vm_check_witnesses(struct vm *vm);

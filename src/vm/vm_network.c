@@ -70,12 +70,48 @@ static bool is_cut(const struct gate_network *net)
 	return net->why[0] != '\0' && !net->unsure && !net->local;
 }
 
+/* Adds the verdict of the comparison with the peer to the gate's own, which comes first.  Where
+ * either node may be in the wrong network, the backup is no protection, and nobody is cut off. */
+static void add_comparison(const struct vm *vm, struct gate_network *net)
+{
+	char why[sizeof(net->why)];
+	const enum path_verdict v =
+		paths_verdict(&vm->paths, env_peer(&vm->env)->name, why, sizeof(why));
+
+	if (v == PATH_GOOD || is_cut(net) || (v == PATH_APART && vm_is_primary(vm)))
+		return;
+	memcpy(net->why, why, sizeof(why));
+	net->unsure = v == PATH_APART;
+	net->local = false;
+}
+
 bool vm_network_is_cut(const struct vm *vm)
 {
 	struct gate_network net;
 
 	vm->env.gops->network(vm->env.gate, &net);
+	add_comparison(vm, &net);
 	return is_cut(&net);
+}
+
+void vm_network_compare(struct vm *vm)
+{
+	paths_take_peer(&vm->paths, vm->env.config.peer, !vm_is_primary(vm));
+	if (!paths_are_tried(&vm->paths))
+		vm->env.gops->try_paths(vm->env.gate);
+}
+
+/* A NIC or VLAN may be new here, and known to the peer already. */
+static void try_paths(struct vm *vm, const struct gate_network *net)
+{
+	char lines[PATHS_TEXT_BYTES];
+
+	static_assert(sizeof(lines) <= PEER_CONFIG_PART_BYTES);
+	paths_look(&vm->paths, net);
+	paths_take_peer(&vm->paths, vm->env.config.peer, !vm_is_primary(vm));
+	vm->env.gops->try_paths(vm->env.gate);
+	paths_describe(&vm->paths, lines);
+	peer_config_set_part(&vm->env.config, PEER_CONFIG_PATHS, lines);
 }
 
 void vm_network_recheck(const struct vm *vm)
@@ -88,6 +124,8 @@ void vm_network_check(struct vm *vm)
 	struct gate_network net;
 
 	vm->env.gops->network(vm->env.gate, &net);
+	try_paths(vm, &net);
+	add_comparison(vm, &net);
 	crash_watch_addresses(&vm->env.addresses);
 	fitness_set_as(&vm->env, FITNESS_NETWORK,
 		       net.local ? UNFIT_FOR_FAILOVER : UNFIT_FOR_TAKEOVER, net.why);

@@ -22,6 +22,8 @@ struct vm_network {
 void vm_network_announce(struct vm *vm);
 /* Once a second: sets FITNESS_NETWORK.  A stranded guest is moved, unless that is Pacemaker's job. */
 void vm_network_check(struct vm *vm);
+/* When the peer has described its networks anew, or is gone. */
+void vm_network_compare(struct vm *vm);
 /* Clients cannot reach a guest on this node, by the latest that the gate knows. */
 bool vm_network_is_cut(const struct vm *vm);
 void vm_network_recheck(const struct vm *vm); /* that takes a moment */

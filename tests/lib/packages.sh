@@ -39,7 +39,7 @@ PACKAGES_LINT="clang-format-22 clang-tidy-22"
 PACKAGES_FUZZ="clang-22 llvm-22 libclang-rt-22-dev"
 PACKAGES_CHECK="ccache valgrind shellcheck mandoc git
 	tcpdump nftables iptables resource-agents libxml2-utils openssl python3
-	nbdkit qemu-utils openvswitch-switch prometheus flake8 strace restic borgbackup"
+	nbdkit qemu-utils openvswitch-switch prometheus flake8 strace restic borgbackup bindfs"
 # shellcheck disable=SC2034 # for the part sanitize
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
 	PACKAGE_FENCE_SCHEMA=fence-agents

@@ -48,6 +48,9 @@ PAIR_SH = \
 	tests/pair/test_apply_faults.sh \
 	tests/pair/test_hotplug.sh \
 	tests/pair/test_images.sh \
+	tests/pair/test_lost_cd.sh \
+	tests/pair/test_paths.sh \
+	tests/pair/test_settings.sh \
 	tests/pair/test_no_memory.sh \
 	tests/pair/test_no_nic.sh \
 	tests/pair/test_unfit.sh \

@@ -328,5 +328,6 @@ const struct gate_ops sim_gate_ops = {
 	.stats = sim_stats,
 	.network = sim_network,
 	.recheck = sim_recheck,
+	.try_paths = gate_try_nothing,
 	.destroy = sim_destroy,
 };

@@ -35,6 +35,7 @@ UNIT_TESTS = \
 	tests/unit/config/test_config_forms \
 	tests/unit/config/test_config_hotplug \
 	tests/unit/config/test_config_diff \
+	tests/unit/config/test_config_common \
 	tests/unit/link/test_backlog \
 	tests/unit/link/test_conn \
 	tests/unit/link/test_conn_listen \
@@ -57,6 +58,7 @@ UNIT_TESTS = \
 	tests/unit/lib/test_durable_file \
 	tests/unit/epoch/test_epoch \
 	tests/unit/gate/test_clients \
+	tests/unit/gate/test_paths \
 	tests/unit/store/test_write_pace \
 	tests/unit/store/test_write_window \
 	tests/unit/gate/test_frame_queue \
@@ -345,6 +347,9 @@ tests_unit_lib_test_durable_file_LDADD = $(UNIT_LIBS)
 tests_unit_epoch_test_epoch_SOURCES = tests/unit/epoch/test_epoch.c
 tests_unit_epoch_test_epoch_LDADD = $(UNIT_LIBS)
 
+tests_unit_gate_test_paths_SOURCES = tests/unit/gate/test_paths.c
+tests_unit_gate_test_paths_LDADD = $(UNIT_LIBS)
+
 tests_unit_gate_test_clients_SOURCES = tests/unit/gate/test_clients.c
 tests_unit_gate_test_clients_LDADD = $(UNIT_LIBS)
 
@@ -466,6 +471,9 @@ tests_unit_guest_test_qemu_cmdline_LDADD = $(UNIT_LIBS)
 
 tests_unit_config_test_config_hotplug_LDADD = $(UNIT_LIBS)
 tests_unit_guest_test_qemu_hotplug_LDADD = $(UNIT_LIBS)
+
+tests_unit_config_test_config_common_SOURCES = tests/unit/config/test_config_common.c
+tests_unit_config_test_config_common_LDADD = $(UNIT_LIBS)
 
 tests_unit_config_test_config_diff_SOURCES = tests/unit/config/test_config_diff.c \
 	tests/unit/config_lines.h

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /*
- * standby_proof.c - the primary relies on this backup only after a checkpoint has loaded here.
+ * standby_proof.c - the primary relies on this backup only after a checkpoint has loaded here,
+ * and its networks have been tried (paths.h).
  *
  *	TICKET    -> TRIAL 0, TICKET_ACK ... a trial has loaded one  -> TRIAL 1: "protected"
  *	HANDOVER  -> the waiting emulator loads the last one        -> HANDOVER_ACK: the old one ends
  *
  * A failed load is a failed check, on which the primary calls the handover off.
  */
+#include "paths.h"
 #include "standby_priv.h"
 #include "util.h"
 
@@ -34,7 +36,8 @@ static bool is_tried(struct standby *s)
 
 	if (has_whole_checkpoint(s))
 		state = receiver_device_state(s->receiver, &bytes);
-	return s->env->dops->is_tried(s->env->driver, state, bytes);
+	return s->env->dops->is_tried(s->env->driver, state, bytes) &&
+	       paths_are_tried(s->env->paths);
 }
 
 static void tell_trial(struct standby *s, bool passed)

@@ -2,6 +2,7 @@
 /* net_watch.c - see net_watch.h. */
 #include "net_watch.h"
 
+#include <netinet/ether.h>
 #include <pthread.h>
 #include <qb/qblog.h>
 #include <stdio.h>
@@ -37,6 +38,25 @@ struct net_watch {
 
 /* ---- the checking thread ---- */
 
+static struct gate_card describe(const struct net_card *k, unsigned int index)
+{
+	struct gate_card card = {
+		.nic[MAC_BYTES - 1] = (uint8_t)(index + 1),
+		.vlan = k->nic.vlan,
+		.has_uplink = k->path.uplink[0] != '\0',
+		.has_gateway = k->nic.gateway[0] != 0,
+		.has_filter = k->nic.filter[0] != '\0',
+	};
+	struct ether_addr mac;
+
+	if (ether_aton_r(k->nic.mac, &mac) != NULL)
+		memcpy(card.nic, mac.ether_addr_octet, MAC_BYTES);
+	if (k->tap != NULL)
+		memcpy(card.prober, k->tap->prober, MAC_BYTES);
+	snprintf(card.bridge, sizeof(card.bridge), "%s", k->path.bridge);
+	return card;
+}
+
 static void check(struct net_watch *w)
 {
 	const char *why;
@@ -63,6 +83,9 @@ static void check(struct net_watch *w)
 		w->now.unsure = w->check.unsure;
 		w->now.local = w->check.local;
 	}
+	w->now.cards = w->check.cards;
+	for (unsigned int i = 0; i < w->check.cards; i++)
+		w->now.card[i] = describe(&w->check.card[i], i);
 	w->checked_ns = now_mono_ns();
 	pthread_mutex_unlock(&w->worker.lock);
 	w->was_good |= w->good > 0;

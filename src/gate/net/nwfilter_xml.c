@@ -14,6 +14,7 @@
 #include <strings.h>
 #include <xxhash.h>
 
+#include "own_frames.h"
 #include "util.h"
 
 #define LEARNING "CTRL_IP_LEARNING"
@@ -210,8 +211,12 @@ static void write_probe_rules(FILE *f, const struct nwfilter_outer *o)
 		"<rule action='accept' direction='out' priority='-1000'>"
 		"<arp srcmacaddr='%s' opcode='Request' comment='%" PRIu64 "'/></rule>\n"
 		"<rule action='accept' direction='in' priority='-1000'>"
-		"<arp arpdstmacaddr='%s' opcode='Reply'/></rule>\n",
-		mac, o->serial, mac);
+		"<arp arpdstmacaddr='%s' opcode='Reply'/></rule>\n"
+		"<rule action='accept' direction='out' priority='-1000'>"
+		"<mac srcmacaddr='%s' protocolid='%#x'/></rule>\n"
+		"<rule action='accept' direction='in' priority='-1000'>"
+		"<mac dstmacaddr='%s' protocolid='%#x'/></rule>\n",
+		mac, o->serial, mac, mac, OWN_FRAME_PING_TYPE, mac, OWN_FRAME_PING_TYPE);
 }
 
 /* What libvirt admits until it has learnt an address: ebtablesApplyBasicRules(). */

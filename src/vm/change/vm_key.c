@@ -147,11 +147,11 @@ int vm_key_check(struct vm *vm, char *err, size_t err_bytes)
 {
 	struct env *env = &vm->env;
 	struct digests ours = in_force(env);
-	char line[PEER_CONFIG_KEYS_BYTES];
+	char line[48];
 	int rc = check_file(vm, err, err_bytes);
 
 	snprintf(line, sizeof(line), "keys %016" PRIx64 " %016" PRIx64 "\n", ours.key, ours.other);
-	peer_config_set_keys(&env->config, line);
+	peer_config_set_part(&env->config, PEER_CONFIG_KEYS, line);
 	return rc < 0 || vm->primary == NULL ? rc : check_peer(env, ours, err, err_bytes);
 }
 

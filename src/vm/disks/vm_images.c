@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cd_image.h"
 #include "image_digest.h"
 #include "qemu_disks.h"
 #include "thread.h"
@@ -25,7 +26,9 @@ struct image {
 	char path[PATH_MAX];
 	struct image_digest digest;
 	bool pending;
-	bool in_use; /* by a guest that runs here */
+	bool is_optional; /* cd_image.h */
+	int probe_rc;	  /* of cd_probe(), for such an image */
+	bool in_use;	  /* by a guest that runs here */
 	bool pinned; /* it was read while in use: QEMU keeps that file, wherever the path leads */
 };
 
@@ -92,6 +95,11 @@ static bool is_equal(const char *theirs, const struct image_digest *ours)
 	return value == ours->value && (whole == 0 || ours->whole == 0 || whole == ours->whole);
 }
 
+static bool is_unreadable(const char *theirs)
+{
+	return strncmp(theirs, "unreadable\n", 11) == 0;
+}
+
 static int compare(const struct env *env, const struct image *m, char *err, size_t err_bytes)
 {
 	const char *theirs = peers_digest(env->config.peer, m->id), *peer = env_peer(env)->name;
@@ -103,10 +111,15 @@ static int compare(const struct env *env, const struct image *m, char *err, size
 	if (m->pending || strncmp(theirs, "pending\n", 8) == 0)
 		return set_err(err, err_bytes, -EAGAIN, "%s is being compared with the image on %s",
 			       m->path, peer);
+	if (m->probe_rc < 0 && (m->digest.rc < 0 || is_unreadable(theirs)))
+		return set_err(err, err_bytes, -ENOMEDIUM,
+			       "a failover would lose the CD %s: %s: bring the file back, or run "
+			       "'remusctl eject %s'",
+			       m->path, strerror(-m->probe_rc), env->cfg->name);
 	if (m->digest.rc < 0)
 		return set_err(err, err_bytes, -EXDEV, "cannot read %s: %s", m->path,
 			       strerror(-m->digest.rc));
-	if (strncmp(theirs, "unreadable\n", 11) == 0)
+	if (is_unreadable(theirs))
 		return set_err(err, err_bytes, -EXDEV,
 			       "%s cannot read its image for %s: copy the file there", peer,
 			       m->path);
@@ -137,18 +150,25 @@ static uint64_t reading_ms(const struct vm_images *s)
 }
 
 /* Without news from the backup, the verdict stands as long as that may take over. */
-static void judge(void *ctx)
+void vm_images_judge(struct vm *vm)
 {
-	struct vm *vm = ctx;
 	struct env *env = &vm->env;
 	char why[WIRE_TEXT_MAX + 1] = "";
+	enum unfit_kind kind = UNFIT_NOT;
 
 	if (!vm_is_primary(vm) || env->config.peer == NULL)
 		return;
-	for (unsigned int i = 0; why[0] == '\0' && i < env->cfg->disks; i++)
-		if (guest_has(vm, i))
-			(void)vm_images_compare(vm, i, why, sizeof(why));
-	fitness_set_aged(env, FITNESS_IMAGES, why, reading_ms(vm->images));
+	for (unsigned int i = 0; kind != UNFIT_FOR_TAKEOVER && i < env->cfg->disks; i++) {
+		const int rc = guest_has(vm, i) ? vm_images_compare(vm, i, why, sizeof(why)) : 0;
+
+		/* A CD that this node has lost too must not hold the guest here. */
+		if (rc < 0)
+			kind = rc == -ENOMEDIUM ? UNFIT_FOR_FAILOVER : UNFIT_FOR_TAKEOVER;
+	}
+	if (kind == UNFIT_NOT)
+		fitness_set_aged(env, FITNESS_IMAGES, "", reading_ms(vm->images));
+	else
+		fitness_set_as(env, FITNESS_IMAGES, kind, why);
 }
 
 static void publish(struct vm *vm)
@@ -157,7 +177,7 @@ static void publish(struct vm *vm)
 	bool stuck = reading_ms(s) > STUCK_MS;
 	char text[VM_DISKS_MAX * LINE_BYTES] = "", *at = text;
 
-	_Static_assert(sizeof(text) <= PEER_CONFIG_IMAGES_BYTES, "the lines fit");
+	_Static_assert(sizeof(text) <= PEER_CONFIG_PART_BYTES, "the lines fit");
 	for (const struct image *m = s->now.of; m < s->now.of + s->now.n; m++)
 		if (stuck || m->pending || m->digest.rc < 0)
 			at += snprintf(at, LINE_BYTES, "image %u %s\n", m->id,
@@ -165,7 +185,7 @@ static void publish(struct vm *vm)
 		else
 			at += snprintf(at, LINE_BYTES, "image %u %016" PRIx64 " %016" PRIx64 "\n",
 				       m->id, m->digest.value, m->digest.whole);
-	if (peer_config_set_images(&vm->env.config, text) && vm_is_backup(vm))
+	if (peer_config_set_part(&vm->env.config, PEER_CONFIG_IMAGES, text) && vm_is_backup(vm))
 		standby_check_fitness(vm->standby);
 }
 
@@ -175,8 +195,13 @@ static void read_all(void *ctx)
 {
 	struct image_list *l = ctx;
 
-	for (struct image *m = l->of; m < l->of + l->n; m++)
-		image_digest_update(&m->digest, m->path, m->pinned);
+	for (struct image *m = l->of; m < l->of + l->n; m++) {
+		m->probe_rc = m->is_optional ? cd_probe(m->path) : 0;
+		if (m->probe_rc != -ETIMEDOUT)
+			image_digest_update(&m->digest, m->path, m->pinned);
+		else if (!m->pinned || m->digest.value == 0)
+			m->digest.rc = m->probe_rc;
+	}
 }
 
 static void take_results(struct vm *vm)
@@ -193,6 +218,7 @@ static void take_results(struct vm *vm)
 		changed |= m->digest.value != 0 && m->digest.value != r->digest.value;
 		changed |= m->digest.whole != 0 && m->digest.whole != r->digest.whole;
 		m->digest = r->digest;
+		m->probe_rc = r->probe_rc;
 		m->pending = m->pending && s->outdated;
 		m->pinned = m->in_use && r->in_use;
 	}
@@ -252,7 +278,7 @@ static void on_timer(void *ctx)
 		begin_reading(s);
 	poll_soon(vm);
 	publish(vm);
-	judge(vm);
+	vm_images_judge(vm);
 }
 
 /* ---- the list ---- */
@@ -283,6 +309,7 @@ static void follow_config(struct vm *vm, bool reloaded)
 			*m = (struct image){ .id = qemu_disk_id(c, i), .pending = true };
 			snprintf(m->path, sizeof(m->path), "%s", c->disk[i].path[c->self]);
 		}
+		m->is_optional = cd_is_optional(c, &c->disk[i]);
 		m->in_use = vm->primary != NULL && guest_has(vm, i);
 		m->pinned = m->pinned && m->in_use;
 		m->pending = m->pending || (reloaded && !guest_has(vm, i));
@@ -294,8 +321,6 @@ static void check(struct vm *vm, bool reloaded)
 {
 	struct env *env = &vm->env;
 
-	env->config.changed = judge;
-	env->config.ctx = vm;
 	for (unsigned int i = 0; vm->images == NULL && i < env->cfg->disks; i++)
 		if (is_image(&env->cfg->disk[i])) /* without memory it counts as not compared */
 			vm->images = calloc(1, sizeof(*vm->images));
@@ -309,7 +334,7 @@ static void check(struct vm *vm, bool reloaded)
 		poll_soon(vm);
 		publish(vm);
 	}
-	judge(vm);
+	vm_images_judge(vm);
 }
 
 void vm_images_check(struct vm *vm)
@@ -326,7 +351,6 @@ void vm_images_free(struct vm *vm)
 {
 	struct vm_images *s = vm->images;
 
-	vm->env.config.changed = NULL;
 	vm->images = NULL;
 	if (s == NULL)
 		return;

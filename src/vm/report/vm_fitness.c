@@ -8,6 +8,7 @@
 #include "vm_cluster.h"
 #include "vm_internal.h"
 #include "vm_key.h"
+#include "vm_settings.h"
 
 /* For a verdict that rests on the word of another host, which lags behind a change. */
 #define DOUBTS_MAX 3
@@ -120,11 +121,19 @@ void vm_check_hardware(struct vm *vm)
 	vm_images_check(vm);
 }
 
+void vm_compare_with_peer(void *vm)
+{
+	vm_images_judge(vm);
+	vm_settings_judge(vm);
+	vm_network_compare(vm);
+}
+
 void vm_check_fitness(struct vm *vm)
 {
 	vm_check_hang(vm);
 	vm_proof_watch(vm);
 	vm_check_hardware(vm);
+	vm_settings_check(vm);
 	vm_network_check(vm);
 	vm_cluster_check(vm);
 	check_disks(vm);
