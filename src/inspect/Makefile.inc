@@ -31,6 +31,8 @@ src_inspect_libinspect_a_SOURCES = \
 	src/inspect/lookout/lookout_priv.h \
 	src/inspect/overview/overview.c \
 	src/inspect/overview/overview.h \
+	src/inspect/overview/overview_fencing.c \
+	src/inspect/overview/overview_fencing.h \
 	src/inspect/overview/overview_host.c \
 	src/inspect/overview/overview_judge.c \
 	src/inspect/overview/overview_pacemaker.c \

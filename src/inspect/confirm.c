@@ -31,7 +31,9 @@ static void take_primary(json_t *vm, const json_t *status)
 	json_object_set_new(
 		vm, "unprotected_s",
 		json_integer((long long)remusd_status_of(status).unprotected_ms / 1000));
-	if (v.output_waits) /* as the agent calls it */
+	/* As the agent calls it.  The state outlasts the link for a moment. */
+	if (v.output_waits || (strcmp(remusd_status_of(status).state, "protected") == 0 &&
+			       survival_protection(&v, nullptr) != PROTECTION_HOLDS))
 		json_object_set_new(vm, "state", json_string("waiting"));
 }
 

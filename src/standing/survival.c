@@ -37,5 +37,7 @@ enum failover survival_failover(const struct failover_facts *f)
 		return FAILOVER_LACKS_RESOURCE;
 	if (f->is_unmanaged)
 		return FAILOVER_IS_UNMANAGED;
-	return f->cluster_has_obstacle ? FAILOVER_IS_OBSTRUCTED : FAILOVER_BY_CLUSTER;
+	if (f->cluster_has_obstacle)
+		return FAILOVER_IS_OBSTRUCTED;
+	return f->fencing_needs_power ? FAILOVER_NEEDS_POWER : FAILOVER_BY_CLUSTER;
 }

@@ -27,6 +27,7 @@ struct failover_facts {
 	struct status_view node; /* either one of a protected VM */
 	bool witnesses_start_it;
 	bool cluster_is_silent, has_resource, is_unmanaged, cluster_has_obstacle;
+	bool fencing_needs_power; /* of either node itself, as with a BMC */
 };
 
 enum failover {
@@ -37,6 +38,7 @@ enum failover {
 	FAILOVER_LACKS_RESOURCE,
 	FAILOVER_IS_UNMANAGED,
 	FAILOVER_IS_OBSTRUCTED,
+	FAILOVER_NEEDS_POWER, /* it follows a crash, but not a pulled cord */
 };
 
 [[nodiscard]] enum failover survival_failover(const struct failover_facts *f);

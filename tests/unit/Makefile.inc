@@ -115,6 +115,7 @@ UNIT_TESTS = \
 	tests/unit/ctl/test_doctor_judge \
 	tests/unit/ctl/test_estimate_model \
 	tests/unit/ctl/test_overview_judge \
+	tests/unit/ctl/test_overview_fencing \
 	tests/unit/ctl/test_remusctl \
 	tests/unit/ctl/test_schedule \
 	tests/unit/ctl/test_remusctl_check \
@@ -545,6 +546,9 @@ tests_unit_standing_test_survival_LDADD = $(UNIT_LIBS)
 
 tests_unit_ctl_test_capacity_SOURCES = tests/unit/ctl/test_capacity.c
 tests_unit_ctl_test_capacity_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
+tests_unit_ctl_test_overview_fencing_SOURCES = tests/unit/ctl/test_overview_fencing.c
+tests_unit_ctl_test_overview_fencing_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
+
 tests_unit_ctl_test_overview_judge_SOURCES = tests/unit/ctl/test_overview_judge.c
 tests_unit_ctl_test_overview_judge_LDADD = $(INSPECT_LIBS) $(UNIT_LIBS)
 tests_unit_ctl_test_schedule_SOURCES = tests/unit/ctl/test_schedule.c

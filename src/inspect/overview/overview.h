@@ -42,7 +42,8 @@ struct overview_facts {
 	json_t *hosts; /* a host_report by name */
 	/* {"hosts": {NAME: STATE}, "vms": {NAME: {"resource", "disabled", "unmanaged", "primary",
 	 * "waits", "forced_off", "disks", "failure"}}, "stops_all", "obstacle", "fencing", "fencing_advice"}.
-	 * "obstacle" is why Pacemaker would not recover from a host's loss. */
+	 * "obstacle" is why Pacemaker would not recover from a host's loss.  "needs_power" has the hosts
+	 * that cannot be fenced once their cord is pulled: {NAME: "always" or "without witnesses"}. */
 	json_t *pacemaker;
 	const json_t *before; /* the previous overview, or NULL */
 	const char *self;

@@ -276,6 +276,14 @@ static const char *why_unprotected(struct judge *j, const json_t *primary)
 	return TEXT(j, "%s has no complete replica yet", vm_report_of(primary).peer);
 }
 
+static bool fencing_needs_power(const struct judge *j, const char *host, const json_t *status)
+{
+	const char *when = show_str(json_object_get(j->f->pacemaker, "needs_power"), host);
+
+	return same(when, "always") ||
+	       (is_said(when) && status_view(status).witnesses != SEEN_REACHED);
+}
+
 /* Who would start the takeover?  `status` is that of either node. */
 static void judge_failover(struct judge *j, const struct evidence *e, const json_t *status,
 			   struct finding *f)
@@ -290,6 +298,8 @@ static void judge_failover(struct judge *j, const struct evidence *e, const json
 				same(show_str(hosts, f->primary), "maintenance") ||
 				same(show_str(hosts, f->backup), "maintenance"),
 		.cluster_has_obstacle = has(pacemaker, "obstacle"),
+		.fencing_needs_power = fencing_needs_power(j, f->primary, status) ||
+				       fencing_needs_power(j, f->backup, status),
 	};
 
 	f->state = "protected";
@@ -322,6 +332,12 @@ static void judge_failover(struct judge *j, const struct evidence *e, const json
 			      show_str(pacemaker, "obstacle"));
 		if (cluster_advice(j) != NULL)
 			f->next = cluster_advice(j);
+		break;
+	case FAILOVER_NEEDS_POWER:
+		f->why = "a pulled cord would leave it down: its failover waits for fencing, and a "
+			 "BMC loses power with its host";
+		f->next = TEXT(j, "let witnesses decide its failover: see 'remusctl witness %s'",
+			       e->name);
 		break;
 	}
 }

@@ -15,6 +15,7 @@
 #include "cluster_tool.h"
 #include "cluster_view.h"
 #include "overview.h"
+#include "overview_fencing.h"
 #include "pacemaker_tools.h"
 #include "util.h"
 
@@ -144,6 +145,24 @@ static const char *obstacle_of(struct cluster *c)
 	return quorum_obstacle(c);
 }
 
+static json_t *needs_power_of(struct cluster *c)
+{
+	struct cib *cib = cluster_cib(c);
+	struct text_pool *p = &cib->pool;
+	json_t *hosts = json_object();
+
+	EACH_FOUND(node, p, cluster_document(c, DOC_STATUS),
+		   .path = "/*/nodes/node[not(@type='remote')]") {
+		const char *name = xml_word(p, node, "name");
+
+		if (!overview_fences_unpowered(cib, name, true))
+			put(p, hosts, name, json_string("always"));
+		else if (!overview_fences_unpowered(cib, name, false))
+			put(p, hosts, name, json_string("without witnesses"));
+	}
+	return hosts;
+}
+
 static json_t *read_report(struct cluster *c)
 {
 	struct fencing_wait w = { 0 };
@@ -152,12 +171,12 @@ static json_t *read_report(struct cluster *c)
 		return NULL;
 	if (cluster_nodes(c, NODES_UNCLEAN) != 0)
 		w = cluster_fencing_wait(c, TOOL_S);
-	return json_pack("{s:b, s:o, s:o, s:s, s:s*, s:s*}", "stops_all",
+	return json_pack("{s:b, s:o, s:o, s:o, s:s, s:s*, s:s*}", "stops_all",
 			 cluster_find(c, DOC_STATUS,
 				      "//cluster_options[@stop-all-resources='true']",
 				      NULL) != NULL,
-			 "hosts", hosts_of(c), "vms", vms_of(c), "obstacle", obstacle_of(c),
-			 "fencing", w.what, "fencing_advice", w.advice);
+			 "hosts", hosts_of(c), "vms", vms_of(c), "needs_power", needs_power_of(c),
+			 "obstacle", obstacle_of(c), "fencing", w.what, "fencing_advice", w.advice);
 }
 
 /* ---- when to read ---- */

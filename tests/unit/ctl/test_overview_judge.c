@@ -102,6 +102,22 @@ static void witnesses_need_no_pacemaker(__attribute__((unused)) void **state)
 	EXPECT("protected", "no");
 }
 
+static void a_bmc_does_not_outlast_a_pulled_cord(__attribute__((unused)) void **state)
+{
+	const char *bmc = CLUSTER("online", "", ",'needs_power':{'b':'always'}");
+	const char *probe = CLUSTER("online", "", ",'needs_power':{'a':'without witnesses'}");
+
+	judge(HOST(PRIMARY("")), HOST(BACKUP("")), SPARE, bmc);
+	EXPECT("protected", "no");
+	EXPECT_TEXT("why", "a pulled cord");
+	judge(HOST(PRIMARY(WITNESSED)), HOST(BACKUP(WITNESSED)), SPARE, bmc);
+	EXPECT("protected", "yes");
+	judge(HOST(PRIMARY("")), HOST(BACKUP("")), SPARE, probe);
+	EXPECT("protected", "no");
+	judge(HOST(PRIMARY(",'witnesses':'reached'")), HOST(BACKUP("")), SPARE, probe);
+	EXPECT("protected", "yes");
+}
+
 static void a_replica_is_not_enough_without_witnesses(__attribute__((unused)) void **state)
 {
 	const char *a = HOST(PRIMARY("")), *b = HOST(BACKUP(""));
@@ -222,6 +238,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_teardown(witnesses_need_no_pacemaker, forget),
+		cmocka_unit_test_teardown(a_bmc_does_not_outlast_a_pulled_cord, forget),
 		cmocka_unit_test_teardown(a_replica_is_not_enough_without_witnesses, forget),
 		cmocka_unit_test_teardown(pacemakers_word_does_not_protect, forget),
 		cmocka_unit_test_teardown(a_connected_backup_speaks_for_a_silent_host, forget),

@@ -58,6 +58,8 @@ static void somebody_has_to_start_the_failover(void **)
 			 FAILOVER_IS_UNMANAGED);
 	assert_int_equal(FAILOVER(.has_resource = true, .cluster_has_obstacle = true),
 			 FAILOVER_IS_OBSTRUCTED);
+	assert_int_equal(FAILOVER(.has_resource = true, .fencing_needs_power = true),
+			 FAILOVER_NEEDS_POWER);
 }
 
 int main()
