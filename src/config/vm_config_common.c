@@ -165,6 +165,11 @@ void config_common(const char *values, char out[CONFIG_COMMON_BYTES])
 	}
 }
 
+bool config_common_is_in(const char *text)
+{
+	return strstr(text, PREFIX) != nullptr;
+}
+
 static bool may_be_passing(const char *what)
 {
 	for (size_t i = 0; i < ARRAY_LEN(whole_keys); i++)

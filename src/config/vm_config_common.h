@@ -19,13 +19,16 @@ constexpr size_t CONFIG_COMMON_BYTES = 6144;
  * Lines that do not fit are left out. */
 void config_common(const char *values, char out[CONFIG_COMMON_BYTES]);
 
+bool config_common_is_in(const char *text); /* it has such lines */
+
 struct config_mismatch {
 	char what[64], ours[64], theirs[64]; /* cut to fit */
 	bool may_be_passing; /* a command changes it while the guest runs, node by node */
 };
 
 /* Compares the lines of config_common() in two texts.  A device that only one has is no
- * difference: it is being attached or detached, and the checkpoint says whether the guest has it. */
+ * difference: it is being attached or detached, and the checkpoint says whether the guest has it.
+ * A difference that may be passing is reported last. */
 [[nodiscard]] bool config_common_differs(const char *ours, const char *theirs,
 					 struct config_mismatch *out);
 

@@ -42,10 +42,12 @@ static int ask_file_system(const char *path)
 {
 	struct statx st;
 
-	if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_SIZE, &st) < 0 ||
+	if (statx(AT_FDCWD, path, AT_STATX_FORCE_SYNC, STATX_TYPE | STATX_SIZE, &st) < 0 ||
 	    access(path, R_OK) < 0)
 		return -errno;
-	return 0;
+	if (S_ISBLK(st.stx_mode) || (S_ISREG(st.stx_mode) && st.stx_size > 0))
+		return 0;
+	return -ENOMEDIUM;
 }
 
 static void release(struct probe *p)

@@ -139,7 +139,8 @@ bool own_frame_read_arp(const uint8_t *frame, size_t len, struct heard_arp *out)
 	if (body == NULL)
 		return false;
 	out->is_reply = body[0] == 2;
-	out->from_ip = body + 1 + MAC_BYTES;
+	out->from = body + 1;
+	out->from_ip = out->from + MAC_BYTES;
 	out->to = out->from_ip + 4;
 	out->to_ip = out->to + MAC_BYTES;
 	return true;

@@ -41,7 +41,7 @@ struct heard_ping {
 bool own_frame_read_ping(const uint8_t *frame, size_t len, struct heard_ping *out);
 
 struct heard_arp {
-	const uint8_t *from_ip, *to, *to_ip;
+	const uint8_t *from, *from_ip, *to, *to_ip;
 	uint16_t tag;
 	bool is_reply;
 };

@@ -106,12 +106,21 @@ void paths_sent(struct paths *p, const uint8_t *nic, const uint8_t *frame, size_
 	k->contact[place].exists |= arp.is_reply;
 }
 
+/* Two NICs of the guest may share a bridge. */
+static bool is_ours(const struct paths *p, const uint8_t *mac)
+{
+	for (const struct path *k = p->of; k < p->of + p->n; k++)
+		if (is_of(k, mac) || memcmp(k->own.prober, mac, MAC_BYTES) == 0)
+			return true;
+	return false;
+}
+
 static void hear_arp(struct paths *p, const uint8_t *nic, const struct heard_arp *arp)
 {
 	struct path *k = find(p, nic, arp->tag);
 	int place;
 
-	if (k == nullptr)
+	if (k == nullptr || is_ours(p, arp->from))
 		return;
 	k->own.is_inhabited = true;
 	place = place_of(k, arp->from_ip);

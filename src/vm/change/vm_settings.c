@@ -23,7 +23,12 @@ static enum difference compare(const struct peer_config *link, struct config_mis
 		return DIFFERS_NOT;
 	config_common(link->own, ours);
 	config_common(link->peer, theirs);
-	return config_common_differs(ours, theirs, m) ? DIFFERS_IN_FILES : DIFFERS_NOT;
+	if (!config_common_differs(ours, theirs, m))
+		return DIFFERS_NOT;
+	/* Version 0.5.0 has other defaults for the witnesses. */
+	if (m->may_be_passing && !config_common_is_in(link->peer))
+		return DIFFERS_NOT;
+	return DIFFERS_IN_FILES;
 }
 
 /* `looks`: 1 once a second, else 0.  Without news from the backup, the verdict stands as long as

@@ -26,7 +26,9 @@ static bool is_connected;
 /* ARP between 10.0.0.from and 10.0.0.to. */
 static struct own_frame arp(uint8_t from, uint8_t to, uint16_t tag, const uint8_t *reply_to)
 {
-	struct own_frame f = own_frame_arp_probe(nic, tag, (const uint8_t[]){ 10, 0, 0, to });
+	const uint8_t other[MAC_BYTES] = { 0x06, from };
+	struct own_frame f = own_frame_arp_probe(from == GUEST ? nic : other, tag,
+						 (const uint8_t[]){ 10, 0, 0, to });
 	uint8_t *body = f.bytes + (tag != 0 ? 18 : 14);
 
 	memcpy(body + 14, (const uint8_t[]){ 10, 0, 0, from }, 4);
@@ -199,6 +201,15 @@ static void isolated_switch_ports_are_a_design(void **)
 	SETTLES(PATH_GOOD, PATH_GOOD);
 }
 
+static void a_network_without_other_stations_has_nobody_to_lose(void **)
+{
+	unplug(1);
+	deliver(&node[0], arp(GUEST, ROUTER, 0, nullptr));
+	SETTLES(PATH_GOOD, PATH_GOOD);
+	deliver(&node[0], arp(CLIENT, ROUTER, 0, nullptr));
+	SETTLES(PATH_APART, PATH_APART);
+}
+
 static void without_clients_nobody_is_accused(void **)
 {
 	SETTLES(PATH_GOOD, PATH_GOOD);
@@ -307,6 +318,7 @@ int main()
 		cmocka_unit_test_setup(a_container_on_one_routed_bridge_is_no_fault, begin),
 		cmocka_unit_test_setup(clients_say_which_port_is_wrong, begin),
 		cmocka_unit_test_setup(isolated_switch_ports_are_a_design, begin),
+		cmocka_unit_test_setup(a_network_without_other_stations_has_nobody_to_lose, begin),
 		cmocka_unit_test_setup(without_clients_nobody_is_accused, begin),
 		cmocka_unit_test_setup(the_primarys_own_fault_mends_no_backup_and_spoils_none,
 				       begin),
