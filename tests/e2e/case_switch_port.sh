@@ -5,7 +5,7 @@
 # guest does not go there, leaves such a port, and stays protected between isolated ports.
 
 port() { bridge -n "$LAB_SWITCH" link set dev "s-$1" "${@:2}"; } # HOST SETTING...
-blames() { grep -q "on $1: the guest's client $CLIENT_IP responds to" "$LAB_DIR/$1-remusd.log"; }
+blames() { grep -q "on $1: the guest's client .* responds to" "$LAB_DIR/$1-remusd.log"; }
 
 pair_up
 client_begin

@@ -13,6 +13,7 @@
 #include "vm_config_diff.h"
 #include "vm_internal.h"
 #include "vm_reload.h"
+#include "vm_settings.h"
 
 /* Three such lists leave most of IPC_REPLY_MAX to the rest of the status. */
 #define LISTED_MAX 12
@@ -106,6 +107,7 @@ static void on_read(void *ctx)
 	d->reader = r;
 	r->found = (struct vm_drift){ 0 };
 	r->changed = peer_config_set(&r->vm->env.config, now != NULL ? now : "") < 0;
+	vm_settings_publish(r->vm);
 }
 
 void vm_drift_check(struct vm *vm)

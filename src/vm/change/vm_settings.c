@@ -67,7 +67,7 @@ void vm_settings_judge(struct vm *vm)
 	judge(vm, 0);
 }
 
-void vm_settings_check(struct vm *vm)
+void vm_settings_publish(struct vm *vm)
 {
 	char *values = vm_config_values(vm->env.cfg);
 	char lines[CONFIG_COMMON_BYTES];
@@ -78,5 +78,11 @@ void vm_settings_check(struct vm *vm)
 		peer_config_set_part(&vm->env.config, PEER_CONFIG_SETTINGS, lines);
 	}
 	free(values);
+}
+
+void vm_settings_check(struct vm *vm)
+{
+	if (vm->env.config.own != nullptr) /* else nothing is sent yet */
+		vm_settings_publish(vm);
 	judge(vm, 1);
 }

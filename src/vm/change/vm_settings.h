@@ -11,6 +11,8 @@
 
 struct vm;
 
+/* When the file has been read, so that those in force go to the peer with its values. */
+void vm_settings_publish(struct vm *vm);
 /* Once a second. */
 void vm_settings_check(struct vm *vm);
 /* When the peer's settings have changed. */
