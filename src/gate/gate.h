@@ -87,6 +87,7 @@ struct gate_stats {
 struct gate_card {
 	uint8_t nic[MAC_BYTES];	   /* its address; if that is unknown, its place from 1 */
 	uint8_t prober[MAC_BYTES]; /* tap.h; all zero: the gate cannot probe */
+	uint8_t host[MAC_BYTES]; /* the bridge's own address */
 	char bridge[16];
 	unsigned int vlan;
 	bool has_uplink; /* or has had one */

@@ -68,7 +68,17 @@ static enum path_verdict judge_clients(const struct path_view *own, const struct
 	if (reached(own) > 0)
 		return PATH_APART;
 	/* A trunk may carry no untagged network, and a guest may tag for a VLAN that is gone. */
-	return own->tag == 0 && (own->is_inhabited || peer->is_inhabited) ? PATH_APART : PATH_GOOD;
+	if (own->tag != 0 || (!own->is_inhabited && !peer->is_inhabited))
+		return PATH_GOOD;
+	if (own->is_deaf)
+		return PATH_DEAF;
+	return peer->is_deaf ? PATH_GOOD : PATH_APART;
+}
+
+static bool is_still_cut(const struct path_view *own, enum path_verdict before)
+{
+	return (before == PATH_NO_CLIENTS && reached(own) == 0) ||
+	       (before == PATH_DEAF && own->is_deaf);
 }
 
 enum path_verdict path_judge(const struct path_view *own, const struct path_view *peer,
@@ -84,6 +94,6 @@ enum path_verdict path_judge(const struct path_view *own, const struct path_view
 		return PATH_GOOD;
 	/* The peer's fault explains its silence, but does not mend this node. */
 	if (peer->is_faulty)
-		return before == PATH_NO_CLIENTS && reached(own) == 0 ? before : PATH_GOOD;
+		return is_still_cut(own, before) ? before : PATH_GOOD;
 	return judge_clients(own, peer);
 }

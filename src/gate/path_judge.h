@@ -24,9 +24,10 @@ struct path_view {
 	uint16_t tag;		   /* the guest's own VLAN; 0: it sends untagged frames */
 	uint8_t prober[MAC_BYTES]; /* all zero: the gate cannot probe */
 	bool has_uplink;	   /* or has had one */
-	bool is_inhabited;	   /* another station has been heard there */
-	bool is_faulty;		   /* by the node's own check, net_check.h */
-	bool is_local;		   /* likewise; the peer is not told */
+	bool is_inhabited;	   /* ARP of another host has been heard there, or the peer */
+	bool is_deaf; /* for long, and from the start, no frame at all has come from another host */
+	bool is_faulty; /* by the node's own check, net_check.h */
+	bool is_local;	/* likewise; the peer is not told */
 	unsigned int clients;
 	struct path_client client[PATH_CLIENTS_MAX];
 };
@@ -34,6 +35,7 @@ struct path_view {
 enum path_verdict {
 	PATH_GOOD = 0,
 	PATH_APART,	 /* the nodes are in different networks, and either may be the right one */
+	PATH_DEAF,	 /* no client is known, and only the peer hears other hosts */
 	PATH_NO_UPLINK,	 /* only the peer's bridge has one */
 	PATH_NO_CLIENTS, /* the peer reaches more of them */
 };

@@ -106,13 +106,14 @@ void paths_sent(struct paths *p, const uint8_t *nic, const uint8_t *frame, size_
 	k->contact[place].exists |= arp.is_reply;
 }
 
-/* Two NICs of the guest may share a bridge. */
-static bool is_ours(const struct paths *p, const uint8_t *mac)
+/* Two NICs of the guest may share a bridge.  The host's end of a TAP begins with fe (tap.c). */
+static bool is_of_this_host(const struct paths *p, const uint8_t *mac)
 {
 	for (const struct path *k = p->of; k < p->of + p->n; k++)
-		if (is_of(k, mac) || memcmp(k->own.prober, mac, MAC_BYTES) == 0)
+		if (is_of(k, mac) || memcmp(k->own.prober, mac, MAC_BYTES) == 0 ||
+		    memcmp(k->card.host, mac, MAC_BYTES) == 0)
 			return true;
-	return false;
+	return mac[0] == 0xfe;
 }
 
 static void hear_arp(struct paths *p, const uint8_t *nic, const struct heard_arp *arp)
@@ -120,9 +121,9 @@ static void hear_arp(struct paths *p, const uint8_t *nic, const struct heard_arp
 	struct path *k = find(p, nic, arp->tag);
 	int place;
 
-	if (k == nullptr || is_ours(p, arp->from))
+	if (k == nullptr)
 		return;
-	k->own.is_inhabited = true;
+	k->own.is_inhabited |= !is_of_this_host(p, arp->from);
 	place = place_of(k, arp->from_ip);
 	if (place < 0)
 		return;
@@ -152,10 +153,13 @@ static void hear_ping(struct paths *p, const uint8_t *nic, const struct heard_pi
 bool paths_received(struct paths *p, const uint8_t *nic, const uint8_t *frame, size_t len,
 		    struct own_frame *answer)
 {
+	struct path *untagged = find(p, nic, 0);
 	struct heard_ping ping;
 	struct heard_arp arp;
 
 	answer->len = 0;
+	if (untagged != nullptr && !untagged->has_heard && len >= (size_t)2 * MAC_BYTES)
+		untagged->has_heard = !is_of_this_host(p, frame + MAC_BYTES);
 	if (own_frame_read_arp(frame, len, &arp))
 		hear_arp(p, nic, &arp);
 	if (!own_frame_read_ping(frame, len, &ping))
@@ -243,6 +247,8 @@ static void look_at(const struct paths *p, struct path *k)
 {
 	for (unsigned int i = 0; i < k->own.clients; i++)
 		k->own.client[i].answers = is_fresh(p, k->contact[i].answered);
+	k->unheard_looks += k->unheard_looks < PATH_DEAF_LOOKS;
+	k->own.is_deaf = k->own.tag == 0 && !k->has_heard && k->unheard_looks == PATH_DEAF_LOOKS;
 	if (!k->has_peer || is_fresh(p, k->ponged))
 		k->apart = 0;
 	else if (k->apart == 0)

@@ -26,6 +26,7 @@ constexpr size_t PATHS_TEXT_BYTES = PATHS_MAX * (48 + 11 * PATH_CLIENTS_MAX) + 1
 /* An answer counts for so many looks, and a verdict changes after so many others in a row. */
 constexpr unsigned int PATH_ANSWER_LOOKS = 3;
 constexpr unsigned int PATH_DOUBT_LOOKS = 4;
+constexpr unsigned int PATH_DEAF_LOOKS = 15;
 /* A verdict against this node outlasts the connection, so that the peer wins the race for the
  * ticket.  Then it ends: the peer may be dead, and nothing could revise it. */
 constexpr unsigned int PATH_PARTED_LOOKS = 15;
@@ -39,7 +40,8 @@ struct path {
 		bool exists;		/* else the guest has only asked for it */
 	} contact[PATH_CLIENTS_MAX];	/* of own.client[] */
 	uint64_t ponged, apart, parted; /* the last answer; since when there is none, or no peer */
-	bool has_peer, is_tried;
+	bool has_peer, is_tried, has_heard;
+	unsigned int unheard_looks;
 	enum path_verdict verdict;
 	unsigned int doubts;
 	uint8_t missed[4]; /* a client, with PATH_NO_CLIENTS */

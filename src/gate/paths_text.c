@@ -6,7 +6,7 @@
 
 #include "paths.h"
 
-enum { HAS_UPLINK = 1, IS_INHABITED = 2, IS_FAULTY = 4 };
+enum { HAS_UPLINK = 1, IS_INHABITED = 2, IS_FAULTY = 4, IS_DEAF = 8 };
 constexpr unsigned int TAG_MAX = 4094;
 
 static char *put_hex(char *at, const uint8_t *bytes, size_t n)
@@ -20,8 +20,9 @@ static char *put_hex(char *at, const uint8_t *bytes, size_t n)
 static char *put_line(char *at, const struct path_view *v)
 {
 	const uint8_t tag[] = { (uint8_t)(v->tag >> 8), (uint8_t)v->tag };
-	const uint8_t flags = (uint8_t)(v->has_uplink * HAS_UPLINK |
-					v->is_inhabited * IS_INHABITED | v->is_faulty * IS_FAULTY);
+	const uint8_t flags =
+		(uint8_t)(v->has_uplink * HAS_UPLINK | v->is_inhabited * IS_INHABITED |
+			  v->is_faulty * IS_FAULTY | v->is_deaf * IS_DEAF);
 
 	at = put_hex(stpcpy(at, "path"), v->nic, MAC_BYTES);
 	at = put_hex(at, tag, sizeof(tag));
@@ -62,6 +63,7 @@ static bool get_line(const char *at, struct path_view *v)
 	v->tag = (uint16_t)(tag[0] << 8 | tag[1]);
 	v->has_uplink = (flags & HAS_UPLINK) != 0;
 	v->is_inhabited = (flags & IS_INHABITED) != 0;
+	v->is_deaf = (flags & IS_DEAF) != 0;
 	v->is_faulty = (flags & IS_FAULTY) != 0;
 	while (v->clients < PATH_CLIENTS_MAX && get_hex(&at, v->client[v->clients].ip, 4)) {
 		v->client[v->clients++].answers = *at == '+';
@@ -98,6 +100,11 @@ static void explain(const struct path *k, const char *peer, char *why, size_t wh
 		snprintf(why, why_bytes,
 			 "%s has no uplink here, and has one on %s: add the NIC of the guests' "
 			 "network, whose name may have changed",
+			 net, peer);
+	else if (k->verdict == PATH_DEAF)
+		snprintf(why, why_bytes,
+			 "no other host has ever been heard over %s here, unlike on %s: check this "
+			 "node's switch port and its VLANs",
 			 net, peer);
 	else if (k->verdict == PATH_NO_CLIENTS)
 		snprintf(why, why_bytes,

@@ -64,3 +64,19 @@ wait "${pid[b]}"
 up b
 until_is a role primary
 grep -q "b: bridge br0 has no uplink here" "$dir/b.log" || fail "b names no cause"
+
+echo "- and one whose port has been dead from the start, although it knows no client"
+on b 'ip link set eth0 master br0'
+eventually "protection" ctl a protect vm1 --wait
+sysctl -qw net.ipv6.conf.port-a.disable_ipv6=1 || : # else the port itself is heard
+ip link set port-a nomaster
+ip addr add 203.0.113.1/24 dev switch
+ctl a keep vm1 >/dev/null
+wait "${pid[a]}"
+up a
+moves_amid_arp() {
+	echo >/dev/udp/203.0.113.2/9
+	has b role primary
+}
+eventually "the move" moves_amid_arp
+grep -q "a: no other host has ever been heard" "$dir/a.log" || fail "a names no cause"

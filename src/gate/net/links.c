@@ -112,6 +112,8 @@ static int got_link(void *ctx, struct span s)
 	master = span_attr(s, IFLA_MASTER);
 	if (master.bytes == sizeof(k->master))
 		memcpy(&k->master, master.p, sizeof(k->master));
+	if (span_attr(s, IFLA_ADDRESS).bytes == sizeof(k->mac))
+		memcpy(k->mac, span_attr(s, IFLA_ADDRESS).p, sizeof(k->mac));
 	info = span_attr(s, IFLA_LINKINFO);
 	k->kind = kind_of(span_attr(info, IFLA_INFO_KIND), span_attr(s, IFLA_ADDRESS));
 	if (k->kind == LINK_BRIDGE) {

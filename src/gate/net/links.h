@@ -25,6 +25,7 @@ struct link {
 	char name[IFNAMSIZ];
 	int index, master; /* master 0: none */
 	enum link_kind kind;
+	uint8_t mac[6]; /* all zero: it has none */
 	bool up, carrier;
 	bool has_address;	     /* other than link-local */
 	bool forwards, isolated;     /* as a port */

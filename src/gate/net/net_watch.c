@@ -38,8 +38,10 @@ struct net_watch {
 
 /* ---- the checking thread ---- */
 
-static struct gate_card describe(const struct net_card *k, unsigned int index)
+static struct gate_card describe(const struct net_check *c, unsigned int index)
 {
+	const struct net_card *k = &c->card[index];
+	const struct link *br = links_find(&c->links, k->path.bridge);
 	struct gate_card card = {
 		.nic[MAC_BYTES - 1] = (uint8_t)(index + 1),
 		.vlan = k->nic.vlan,
@@ -51,6 +53,8 @@ static struct gate_card describe(const struct net_card *k, unsigned int index)
 
 	if (ether_aton_r(k->nic.mac, &mac) != NULL)
 		memcpy(card.nic, mac.ether_addr_octet, MAC_BYTES);
+	if (br != NULL)
+		memcpy(card.host, br->mac, MAC_BYTES);
 	if (k->tap != NULL)
 		memcpy(card.prober, k->tap->prober, MAC_BYTES);
 	snprintf(card.bridge, sizeof(card.bridge), "%s", k->path.bridge);
@@ -85,7 +89,7 @@ static void check(struct net_watch *w)
 	}
 	w->now.cards = w->check.cards;
 	for (unsigned int i = 0; i < w->check.cards; i++)
-		w->now.card[i] = describe(&w->check.card[i], i);
+		w->now.card[i] = describe(&w->check, i);
 	w->checked_ns = now_mono_ns();
 	pthread_mutex_unlock(&w->worker.lock);
 	w->was_good |= w->good > 0;

@@ -207,7 +207,19 @@ static void a_network_without_other_stations_has_nobody_to_lose(void **)
 	deliver(&node[0], arp(GUEST, ROUTER, 0, nullptr));
 	SETTLES(PATH_GOOD, PATH_GOOD);
 	deliver(&node[0], arp(CLIENT, ROUTER, 0, nullptr));
+	deliver(&node[1], arp(CLIENT, ROUTER, 0, nullptr));
 	SETTLES(PATH_APART, PATH_APART);
+}
+
+static void a_silent_guest_leaves_a_port_that_was_never_alive(void **)
+{
+	unplug(0);
+	memcpy(node[0].net.card[0].host, (const uint8_t[MAC_BYTES]){ 0x06, 7 }, MAC_BYTES);
+	look();
+	deliver(&node[0], arp(7, ROUTER, 0, nullptr));
+	deliver(&node[1], arp(CLIENT, GUEST, 0, nullptr));
+	SETTLES(PATH_APART, PATH_APART);
+	SETTLES(PATH_DEAF, PATH_GOOD);
 }
 
 static void without_clients_nobody_is_accused(void **)
@@ -319,6 +331,7 @@ int main()
 		cmocka_unit_test_setup(clients_say_which_port_is_wrong, begin),
 		cmocka_unit_test_setup(isolated_switch_ports_are_a_design, begin),
 		cmocka_unit_test_setup(a_network_without_other_stations_has_nobody_to_lose, begin),
+		cmocka_unit_test_setup(a_silent_guest_leaves_a_port_that_was_never_alive, begin),
 		cmocka_unit_test_setup(without_clients_nobody_is_accused, begin),
 		cmocka_unit_test_setup(the_primarys_own_fault_mends_no_backup_and_spoils_none,
 				       begin),
