@@ -250,8 +250,7 @@ static int give_fencing(struct setup *s)
 	const bool is_off = xml_is_false(cib_fencing_property(c, "enabled"));
 	const char *other = cib_resource_without_witnesses(c);
 
-	if (cib_duration_ms(cib_fencing_property(c, "watchdog-timeout")) == 0 &&
-	    *cib_fence_devices(c) == '\0') {
+	if (!cib_has_watchdog(c) && *cib_fence_devices(c) == '\0') {
 		if (!s->site.has_majority)
 			return W_FAIL(
 				w,

@@ -95,5 +95,5 @@ bool cib_has_fence_device(struct cib *c, const char *node)
 	EACH_ITEM(device, &c->pool, cib_fence_devices(c), BLANKS)
 		if (!guard_is(c, device) && cib_may_fence(c, device, node))
 			return true;
-	return cib_duration_ms(cib_fencing_property(c, "watchdog-timeout")) > 0;
+	return cib_has_watchdog(c);
 }

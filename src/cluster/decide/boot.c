@@ -154,6 +154,15 @@ static bool will_report(struct turn *t, node_set node)
 	       !((node & plan->stops) && (node & ra_nodes(t, NODES_STOPPED)));
 }
 
+/* The witnesses confirm that this node ran the guest alone, so no other node can hold a ticket.  They know
+ * nothing of another site, which may have got a geo ticket since this node lost its quorum. */
+static bool witnesses_exclude_others(struct turn *t)
+{
+	return t->s->ticket_leads && t->s->ticket_allows == ALLOWS &&
+	       t->s->ticket.state == TICKET_ALONE && t->s->ticket.holder == t->self &&
+	       ra_is(t, CLUSTER_CIB_READ) && !ra_is(t, CLUSTER_USES_GEO_TICKETS);
+}
+
 /* A node that reports no state may still run the guest.  A report can be late on a busy node. */
 static struct verdict silent_nodes_have_no_guest(struct turn *t)
 {
@@ -165,7 +174,7 @@ static struct verdict silent_nodes_have_no_guest(struct turn *t)
 				t,
 				"%s has not said yet what it holds of %s: try again by pcs resource cleanup %s",
 				NAME(t, node), t->call->vm, t->call->resource);
-		if (!ra_is_gone(t, node))
+		if (!ra_is_gone(t, node) && (ra_is_member(t, node) || !witnesses_exclude_others(t)))
 			return NO(
 				t,
 				"%s is unreachable, and there is no fencing or no quorum: %s may run there; start it, or fence it",

@@ -347,6 +347,7 @@ static const struct place places[CLUSTER_FACTS] = {
 	[VM_IS_CLONED] = { DOC_CIB, CLONE, NULL },
 	[VM_IS_OLD_MASTER] = { DOC_CIB, CLONE "[self::master]", NULL },
 	[VM_IS_UNMANAGED] = { .read = is_unmanaged },
+	[CLUSTER_USES_GEO_TICKETS] = { DOC_CIB, CIB_CONF "/constraints/rsc_ticket", NULL },
 	[VM_LACKS_GEO_TICKET] = { .read = lacks_geo_ticket },
 	[VM_HAS_DEADMAN_ORDER] = { .read = has_deadman_order },
 	[VM_HAS_CLONE_OPTIONS] = { DOC_CIB, CLONE "/meta_attributes/nvpair[@value]", NULL },

@@ -78,7 +78,8 @@ bool cib_may_fence(struct cib *c, const char *device, const char *node)
 	       (check[0] != '\0' ? strcasecmp(check, "static-list") != 0 : hosts[0] == '\0');
 }
 
-enum effect { FAILS, ONLY_PROBES, SWITCHES_OFF };
+/* In the mode "site" the probe fails while a VM with shared disks may be active on the node. */
+enum effect { FAILS, ONLY_PROBES, PROBES_IF_SAFE, SWITCHES_OFF };
 
 /* Of devices "ID,ID", which all have to succeed. */
 static enum effect effect_of(struct cib *c, const char *devices, const char *node)
@@ -91,6 +92,8 @@ static enum effect effect_of(struct cib *c, const char *devices, const char *nod
 		if (cib_first(c, CIB_CONF "//primitive[@id=$word][@type!='fence_clientprobe']",
 			      id) != NULL)
 			effect = SWITCHES_OFF;
+		else if (effect == ONLY_PROBES && same(cib_parameter(c, id, "mode"), "site"))
+			effect = PROBES_IF_SAFE;
 	}
 	return effect;
 }

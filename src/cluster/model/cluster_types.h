@@ -117,8 +117,9 @@ enum cluster_fact {
 	CLUSTER_PINS_INSTANCES, /* no preference moves a clone's instance while another is unplaced */
 	VM_IS_CONFIGURED,
 	VM_IS_CLONED,
-	VM_IS_OLD_MASTER,     /* in the syntax of Pacemaker 1 */
-	VM_IS_UNMANAGED,      /* on this node */
+	VM_IS_OLD_MASTER, /* in the syntax of Pacemaker 1 */
+	VM_IS_UNMANAGED,  /* on this node */
+	CLUSTER_USES_GEO_TICKETS,
 	VM_LACKS_GEO_TICKET,  /* cluster_geo.h: GEO_LOST or GEO_DEADMAN */
 	VM_HAS_DEADMAN_ORDER, /* the latter */
 	VM_HAS_CLONE_OPTIONS,

@@ -54,7 +54,7 @@ static const struct {
 	/* Half of a roster decides a boot. */
 	[HALF_BOOTS] = { "half-boots", WITH_WITNESSES, .troubles = "attrition",
 			 .masked_by =
-				 "the agent boots only when the other nodes are fenced, which needs quorum",
+				 "the agent boots only when the other nodes are fenced, or on the lone holder",
 			 .found_by = "tests/sim/test_ticket_broken_rules.sh" },
 	/* A majority of the new roster alone decides a change. */
 	[NO_OLD_MAJORITY] = { "no-old-majority", WITH_WITNESSES, .troubles = "attrition" },

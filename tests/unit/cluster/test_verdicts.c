@@ -64,6 +64,19 @@ TEST(a_boot_needs_the_witnesses_and_no_unseen_guest)
 	assert_int_equal(ra_could_boot(&t).answer, VERDICT_NO);
 }
 
+TEST(the_survivor_boots_without_quorum_if_the_witnesses_agree)
+{
+	f.status.ticket_leads = f.is[CLUSTER_CIB_READ] = true;
+	f.status.ticket =
+		(struct claim){ .generation = 3, .state = TICKET_ALONE, .holder = t.self };
+	assert_int_equal(ra_may_boot(&t).answer, VERDICT_YES);
+	f.is[CLUSTER_USES_GEO_TICKETS] = true;
+	assert_int_equal(ra_may_boot(&t).answer, VERDICT_NO);
+	f.is[CLUSTER_USES_GEO_TICKETS] = false;
+	f.status.ticket.state = TICKET_PROTECTED;
+	assert_int_equal(ra_may_boot(&t).answer, VERDICT_NO);
+}
+
 TEST(shared_disks_wait_for_the_fencing_that_pacemaker_skips)
 {
 	f.option[OPTION_REQUIRES].differs = true;
@@ -298,6 +311,8 @@ int main(void)
 				       begin),
 		cmocka_unit_test_setup(a_primary_without_its_storage_gives_way_to_a_replica, begin),
 		cmocka_unit_test_setup(shared_disks_wait_for_the_fencing_that_pacemaker_skips,
+				       begin),
+		cmocka_unit_test_setup(the_survivor_boots_without_quorum_if_the_witnesses_agree,
 				       begin),
 		cmocka_unit_test_setup(a_guest_without_its_geo_ticket_does_not_wait_in_a_replica,
 				       begin),
