@@ -7,12 +7,14 @@
 #include <qb/qblog.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "alert_mark.h"
 #include "alert_raise.h"
 #include "alert_send.h"
 #include "child_run.h"
+#include "cluster_obstacle.h"
 #include "crash.h"
 #include "job.h"
 #include "recipients.h"
@@ -236,6 +238,9 @@ static enum alert_sight sight_of(const struct vm *vm, const struct vm_status *st
 		return backup_sight(vm, st);
 	if (st->protection_off)
 		return is_in_crash_loop(vm, st) ? SIGHT_UNPROTECTED : SIGHT_OFF;
+	if (st->link_up && st->unfit != nullptr &&
+	    strstr(st->unfit, OBSTACLE_MAINTENANCE) != nullptr)
+		return SIGHT_OFF;
 	if (!st->link_up || status_is_unfit(st))
 		return SIGHT_UNPROTECTED;
 	return st->state == STATE_PROTECTED ? SIGHT_PROTECTED : SIGHT_SYNCS;

@@ -44,7 +44,7 @@ alerts_stay() { # SECONDS EVENTS
 }
 site_goes_dark() { local n; for n in "${NODES[@]}"; do ! host_running "$n" || host_freeze "$n"; done; cluster_stop; }
 
-# A drain, a reboot, a disabled VM, a restart and a stopped cluster raise no alert (fresh)
+# A drain, a reboot, a disabled VM, a restart, maintenance and a stopped cluster raise no alert (fresh)
 case_alert_planned() {
 	local n TOKEN_MS=3000
 	site_with_webhook alpha beta
@@ -66,6 +66,12 @@ case_alert_planned() {
 	on alpha pcs resource disable web-clone
 	wait_for 120 "web stopped" stopped web-clone
 	on alpha pcs resource enable web-clone
+	web_settled
+
+	property_set maintenance-mode true
+	wait_for 90 "the end of protection" not protected_without none
+	alerts_stay 30 ""
+	property_delete maintenance-mode
 	web_settled
 
 	for n in "${NODES[@]}"; do host_signal "$n" pacemakerd TERM; done
