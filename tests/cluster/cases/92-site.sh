@@ -235,8 +235,8 @@ case_site_replace() {
 	site_types rename
 	site_settled
 	wait_for 60 "the vote" votes delta
+	on delta remusctl schedule --due # unless a timer has made today's archive
 	site_disk web write 2
-	on delta remusctl schedule --due
 	power_cut beta
 	site_serves web
 	site_disk web read 2
@@ -249,7 +249,7 @@ case_site_replace() {
 	no_proxy='*' ctl_says alpha 1 "w1 is the witness of another cluster" site setup alpha beta witness=w1
 	site_types rebuild
 	site_settled
-	site_disk web read 2
+	site_disk web read 1
 	site_all_have web "^archive_dir = $LAB_DIR/backup\$"
 	[ "$(quiet beta remusctl site restore "$LAB_DIR/backup" --json | jq .changed)" = false ]
 }
