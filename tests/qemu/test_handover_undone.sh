@@ -14,7 +14,7 @@ flock "$lock"
 
 echo "- not protected before a trial"
 pair
-wait_for a reason "*on trial"
+wait_for a reason "*on trial*"
 has a state syncing || fail "a is $(value a state)"
 ! grep "protected by" "$dir/a.log" || fail "a has logged protection"
 flock -u "$lock"

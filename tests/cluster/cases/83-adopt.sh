@@ -51,7 +51,7 @@ spare_answers() {
 # README's command protects a running domain; its ssh session outlasts a cord, a move and export (fresh)
 case_adopt() {
 	local command
-	read -ra command < <(sed -n '/^PROTECT A VM/,/^[A-Z ]\{4,\}$/s/^  *# *\(remusctl.*\)/\1/p' "$TOP_DIR/README")
+	read -ra command < <(sed -n '/^PROTECT A VM/,/^[A-Z ]\{4,\}$/s/^  *# *\(remusctl adopt.*\)/\1/p' "$TOP_DIR/README")
 	domain_cluster
 	DOMAIN_NIC=,driver.queues=2 domain_install
 	session_start

@@ -41,9 +41,11 @@ site_primary() { # VM
 }
 site_is_protected() { local n; n=$(site_primary "$1") && [ "$(vm_value "$1" "$n" .state)" = protected ]; }
 site_runs_on() { [ "$(site_primary "$1")" = "$2" ]; } # VM NODE
+# A client would see a write acknowledged only after the next checkpoint.
 site_disk() { # VM read|write BYTE
 	quiet "$(site_primary "$1")" timeout 60 qemu-io -f raw -c "$2 -q -P $3 4M 4k" -c flush \
-		"nbd+unix:///disk0?socket=/run/remus/$1.nbd"
+		"nbd+unix:///disk0?socket=/run/remus/$1.nbd" || return
+	[ "$2" = read ] || ! site_is_protected "$1" || quiet "$(site_primary "$1")" remusctl checkpoint "$1"
 }
 site_passes_frames() { [ "$(vm_value "$1" "$(site_primary "$1")" .gate.released)" -gt "$2" ]; }
 site_serves() { # VM
