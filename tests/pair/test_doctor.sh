@@ -142,7 +142,7 @@ if command -v cibadmin >/dev/null; then
 	truncate -s 1M "$dir/a/disk"
 	define vm1 7070 "nic = none" "disk = $dir/a/disk"
 	doctor
-	says "warn +boot +vm1: after a power failure"
+	says "note +boot +vm1: after a power failure, it boots only when"
 	define vm1 7070 "nic = none"
 	crm_attribute --type crm_config --name stonith-enabled --update false
 	doctor
