@@ -68,6 +68,7 @@ lost_in_turn() { # as any_node_begin
 	watch_goes_on
 	node_rejoin "$first"
 	wait_for 60 "rest in the cluster" idle
+	wait_for 90 "a vote to spare" has_pair vm1
 
 	quiet "$first" remusctl list --cluster --json |
 		jq -e --arg p "$P" --arg b "$B" '.vms == [{vm: "vm1", primary: $p, backup: $b,
