@@ -198,6 +198,9 @@ case_cluster_stop() {
 
 # Without witnesses, whose ticket would let the guest serve on.
 is_suspended() { quiet "$P" remusctl list --cluster | has "suspended in the memory of $P"; }
+is_replicated_without_fencing() {
+	[ "$(vm_value vm1 "$(where_promoted vm1-clone)" '.peer_resumes and (.unfit | contains("no fence device"))')" = true ]
+}
 fencing_has_failed() { crm_xml | has "<fence_event .*target=\"$1\".*status=\"failed\""; }
 
 # The guest's node of three loses quorum: for a while with all others, then alone (fresh)
@@ -223,7 +226,8 @@ case_no_quorum() {
 	wait_for 60 "a failed fencing of $first" fencing_has_failed "$first"
 	plug "$first" ring
 	wait_for 60 "$first online" online "$first"
-	at_rest
+	wait_for 120 "vm1 with a replica" is_replicated_without_fencing
+	wait_for 60 "rest in the cluster" idle
 	on "$first" pcs stonith enable power
 	at_rest
 	watch_goes_on
