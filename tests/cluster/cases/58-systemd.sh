@@ -63,11 +63,12 @@ case_systemd() {
 	released
 	watch_start
 
-	[ "$(vm1_units "$P")" = pacemaker.service ] || die "the release runs in: $(vm1_units "$P")"
+	vm1_in_unit "$P" || die "the release runs in: $(vm1_units "$P")"
 	for node in "$B" "$P"; do
 		replace "$node"
-		on "$node" systemctl try-restart $VM1_UNIT
+		pid=$(vm1_remusd "$node")
 		on "$node" remusctl keep vm1
+		wait_for 60 "another remusd on $node" vm1_remusd_is_not "$node" "$pid"
 		wait_for 60 "vm1 in its unit on $node" vm1_in_unit "$node"
 		vm1_undisturbed "$P"
 	done
